@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// Cursor is a place in a registry's history that a client may keep and send back later. It is a position in
-// the journal (event ids, ParamAfter, HeaderLastEventID) or an index of the Raft log (HeaderIndex,
-// ParamMinIndex). It names the incarnation of the journal (DESIGN 8), because a registry that was restored
-// from a backup gives the same numbers to other entries.
+// Cursor is a point in a registry's history that a client may store and send back later. It is either a
+// journal position (event IDs, ParamAfter, HeaderLastEventID) or a Raft log index (HeaderIndex,
+// ParamMinIndex). It includes the journal's incarnation (DESIGN 8), because a registry restored from a
+// backup reuses numbers for different entries.
 //
-// Its text is <incarnation>.<number>, or "start" for the beginning, before the first entry. A number alone is
-// also allowed, and means the incarnation that is present when a registry reads it. The zero Cursor is the
-// beginning.
+// Its text form is <incarnation>.<number>, or "start" for the point before the first entry. A bare number is
+// also allowed, and refers to the registry's current incarnation. The zero Cursor is "start".
 type Cursor struct {
-	Incarnation uint64 // 0: the present one
+	Incarnation uint64 // 0: the current incarnation
 	Next        uint64 // the number in the text, plus 1; 0: the beginning
 }
 
@@ -31,8 +30,7 @@ func CursorAt(incarnation, number uint64) Cursor { return Cursor{incarnation, nu
 // Number returns the number in the text, or 0 for the beginning.
 func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 
-// Before reports whether c is an earlier place than d: its incarnation is earlier, or it is the same and the
-// number is smaller.
+// Before reports whether c is earlier than d. It compares the incarnations first, and then the numbers.
 func (c Cursor) Before(d Cursor) bool {
 	if c.Incarnation != d.Incarnation {
 		return c.Incarnation < d.Incarnation
@@ -54,7 +52,7 @@ func (c Cursor) Append(dst []byte) []byte {
 // String returns the text of c.
 func (c Cursor) String() string { return string(c.Append(nil)) }
 
-// ParseCursor reads the text of a Cursor. Each Cursor has exactly one spelling; every other text is an error.
+// ParseCursor parses the text form of a Cursor. It accepts only the canonical spelling.
 func ParseCursor(text string) (Cursor, error) {
 	if text == CursorStart {
 		return Cursor{}, nil

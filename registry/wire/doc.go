@@ -1,11 +1,10 @@
-// Package wire is the HTTP contract of a registry (DESIGN 10, 12), for servers and clients: paths, media
-// types, header names, limits, the JSON bodies, and problem documents. It has the only table of error kinds
-// and their HTTP statuses. It opens no connections and keeps no state. node/api answers with it, and
-// registry/client asks with it.
+// Package wire is a registry's HTTP contract (DESIGN 10, 12), shared by servers and clients: paths, media
+// types, header names, limits, JSON bodies and problem documents. It has the only table of error kinds and
+// their HTTP statuses. It opens no connections and keeps no state. The server is node/api, and the client
+// is registry/client.
 //
-// Outside DID Resolution, names in a body are camelCase, a time is RFC 3339 in UTC with milliseconds, and
-// absent members are left out, never null. DID Resolution (resolution.go) follows the rules of the W3C
-// instead.
+// JSON field names are camelCase, times are RFC 3339 in UTC with milliseconds, and absent fields are
+// omitted, never null. DID Resolution (resolution.go) follows the W3C's rules instead.
 //
-// Start at paths.go. Then read record.go for the answers and problem.go for the errors.
+// Start at paths.go. Then read record.go for the responses and problem.go for the errors.
 package wire

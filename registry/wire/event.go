@@ -7,28 +7,28 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Event is one entry of the journal as GET /v1/events tells it (DESIGN 8, 12). An event of a passport names
-// it only by its subject key, so that only a reader who knows the identifier can follow the passport. An
-// event of an organisation or a policy tells everything.
+// Event is one journal entry, as returned by GET /v1/events (DESIGN 8). An event about a passport
+// identifies it only by its subject key, so a reader must know the identifier to follow the passport. An
+// event about an organisation or a policy includes the whole signed object.
 //
-// Positions rise from one event to the next, but not always by one. The seals in between are entries of the
-// journal, too, and are told only to readers who ask for them (ParamSeals).
+// Positions increase, but can have gaps. The gaps are seals, which are also journal entries, but are sent
+// only on request (ParamSeals).
 //
-// In NDJSON, an event is one line, and an empty line is a heartbeat. As a server-sent event, its id is the
-// cursor and its event name the type; a comment is a heartbeat.
+// In NDJSON, each event is one line, and an empty line is a heartbeat. In a server-sent event, the id is
+// the cursor, the event name is the type, and a comment is a heartbeat.
 type Event struct {
 	Position uint64 `json:"position"`
-	Cursor   Cursor `json:"cursor,omitzero"` // the value of ParamAfter to go on after this event
+	Cursor   Cursor `json:"cursor,omitzero"` // the value of ParamAfter that resumes after this event
 	Type     string `json:"type"`            // the name of a registry.EntryType
 	Time     Time   `json:"time"`
 
-	// For all but seals.
+	// For all types except seals.
 	Subject Subject `json:"subject,omitzero"`
-	Seq     *uint64 `json:"seq,omitzero"` // an operation's seq; for any other object, how many came before
+	Seq     *uint64 `json:"seq,omitzero"` // an operation's seq; for any other object, the number of earlier ones
 
 	// Only for organisations and policies. A policy has no ID.
 	ID        registry.ID   `json:"id,omitzero"`
-	Op        registry.OpID `json:"op,omitzero"`        // name of the signed object
+	Op        registry.OpID `json:"op,omitzero"`        // the signed object's ID
 	Operation string        `json:"operation,omitzero"` // the SD-JWT of an operation
 	Statement string        `json:"statement,omitzero"` // the JWS of a status or policy
 
@@ -36,8 +36,8 @@ type Event struct {
 	Zone registry.ZoneVersion `json:"zone,omitzero"`
 
 	// Only for seals (DESIGN 11).
-	Root  string `json:"root,omitzero"`  // of the map of all entries before, as 64 hexadecimal digits
-	Epoch uint64 `json:"epoch,omitzero"` // of the log
+	Root  string `json:"root,omitzero"`  // the root of the map of all earlier entries, as 64 hexadecimal digits
+	Epoch uint64 `json:"epoch,omitzero"` // the log's epoch
 }
 
 // Subject is a subject key as 64 hexadecimal digits.

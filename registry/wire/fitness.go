@@ -1,30 +1,31 @@
 package wire
 
-// Fitness says how well a node can lead. It is empty if the node has not said, as one of an earlier release.
+// Fitness is a node's health grade, which says how well it can act as leader. It is empty if the node has
+// not reported one, as with an earlier release.
 type Fitness string
 
 // The grades of Fitness, from best to worst.
 const (
 	Fit      Fitness = "fit"
-	Impaired Fitness = "impaired" // under it, writes would be slow or not proved
-	Unable   Fitness = "unable"   // under it, nothing would be written
+	Impaired Fitness = "impaired" // with this leader, writes would be slow or have no proofs
+	Unable   Fitness = "unable"   // with this leader, no write would succeed
 )
 
 // Ability is something that a leader must be able to do. Later releases may add others.
 type Ability string
 
-// The abilities on which a node is judged.
+// The abilities that determine a node's health.
 const (
 	AbilityStore   Ability = "store"   // write entries and state to its disk, in time
 	AbilityClock   Ability = "clock"   // give entries the right time
-	AbilityNetwork Ability = "network" // call a majority of the voters, and be called by them
+	AbilityNetwork Ability = "network" // reach a majority of the voters, and be reachable by them
 	AbilitySign    Ability = "sign"    // sign a checkpoint with a key that clients accept
 	AbilityPublish Ability = "publish" // get a checkpoint cosigned and published
 )
 
-// Sickness is one reason why a node is not fit.
+// Sickness is a fault that makes a node unhealthy.
 type Sickness struct {
 	Ability Ability `json:"ability"` // what the node lacks
 	Fitness Fitness `json:"fitness"` // Impaired or Unable
-	Reason  string  `json:"reason"`  // for people
+	Reason  string  `json:"reason"`  // human-readable
 }

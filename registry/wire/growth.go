@@ -11,18 +11,18 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A bundle can come with a consistency proof, which saves its reader the round trip for tiles. The two travel as headers, because
-// nodes of earlier releases refuse unknown parameters, and their readers refuse unknown members.
+// A bundle can come with a consistency proof, which saves the client a round trip for tiles. The request and the proof use
+// headers, because nodes of earlier releases reject unknown parameters, and their clients reject unknown JSON fields.
 const (
 	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
 	HeaderKnownSize = "Dcann-Known-Size"
 
-	// HeaderGrowth, in the response, is the Growth from that size to the bundle's checkpoint, if that is larger.
+	// HeaderGrowth, in the response, is the Growth from that size to the bundle's checkpoint, if the checkpoint is larger.
 	HeaderGrowth = "Dcann-Growth"
 )
 
-// Growth proves that the log with this size and root begins with a smaller one (RFC 6962). It says nothing about who has
-// signed either of them.
+// Growth is a consistency proof (RFC 6962): the log with this size and root extends a smaller log. It does not prove who
+// signed either one.
 type Growth struct {
 	Size int64
 	Root merkle.Hash

@@ -8,12 +8,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The paths (DESIGN 12), but for those of Submissions.
+// The paths (DESIGN 12), except those of Submissions.
 const (
 	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
 	PathRecords       = "/v1/records/"      // + DID
 	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
-	SuffixJWKS        = "/jwks"             // after PathRecords + DID: the keys that may sign now, as a JWK Set
+	SuffixJWKS        = "/jwks"             // after PathRecords + DID: the currently valid signing keys, as a JWK Set
 	SuffixPrivate     = "/private"          // after PathRecords + DID: takes a registry.Ask, and shows all strands
 	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
 	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
@@ -34,7 +34,8 @@ const (
 	PathContext       = "/ns.jsonld" // ContextTerms as a file
 )
 
-// SuffixJSON follows PathResolve, PathBundles or PathEvents. The answer is then one JSON value instead of NDJSON.
+// SuffixJSON can be appended to PathResolve, PathBundles or PathEvents. The response is then one JSON value
+// instead of NDJSON.
 const SuffixJSON = ".json"
 
 // The media types that are sent and accepted.
@@ -60,21 +61,21 @@ const (
 // The headers that have a meaning in this contract. Their names are in Go's canonical form, so that they can
 // be keys of an http.Header.
 const (
-	// HeaderIndex is a Cursor: the Raft index up to which the answer certainly shows everything. After a
-	// write, it is at least the index of that write. A client that sends it back as ParamMinIndex, to any
-	// node of the country, reads its own writes. Its incarnation also applies to the positions and indexes in
+	// HeaderIndex is a Cursor with a Raft index. The response reflects every entry up to that index. After a
+	// write, it is at least that write's index. To read its own writes, a client sends it back as
+	// ParamMinIndex to any node of the country. Its incarnation also applies to the positions and indexes in
 	// the body.
 	HeaderIndex = "Dcann-Index"
-	// HeaderStaleness is an age in whole seconds, in the answer to a read. The answer contains everything
-	// that was acknowledged at least that long before the node looked it up. The age is 0 if the read was
-	// linearizable, or if the node is the only voter. It is StalenessUnknown if the node has not heard from a
-	// leader since it started.
+	// HeaderStaleness is the age of a read's response, in whole seconds. The response includes every write
+	// that was acknowledged at least that long before the lookup. The age is 0 if the read was linearizable,
+	// or if the node is the only voter. It is StalenessUnknown if the node has not heard from a leader since
+	// it started.
 	HeaderStaleness = "Dcann-Staleness"
 
-	// HeaderStale is "true" if a resolver gives an earlier answer, because a country cannot be reached.
-	// HeaderStaleness has its age.
+	// HeaderStale is "true" if a resolver serves a cached response because a country is unreachable.
+	// HeaderStaleness gives its age.
 	HeaderStale = "Dcann-Stale"
-	// HeaderIncomplete has DocumentMetadata.Incomplete, also for answers that have no metadata.
+	// HeaderIncomplete carries DocumentMetadata.Incomplete, even in responses that have no metadata.
 	HeaderIncomplete = "Dcann-Incomplete"
 	// HeaderSealed is the size of the published log: entries at lower positions can be proved. It is absent
 	// while nothing is published.
@@ -83,8 +84,7 @@ const (
 	// HeaderRequestID is the ID under which a request appears in the node's log. A client may choose it: 1 to
 	// 64 characters of [A-Za-z0-9._-].
 	HeaderRequestID = "X-Request-Id"
-	// HeaderLastEventID is a Cursor. A stream of server-sent events goes on after it. It overrides
-	// ParamAfter.
+	// HeaderLastEventID is the Cursor after which a stream of server-sent events resumes. It overrides ParamAfter.
 	HeaderLastEventID = "Last-Event-Id"
 )
 
@@ -104,8 +104,8 @@ const (
 	ParamPolicyFrom  = "policy_from" // for bundles: proof.Query.PolicyFrom
 	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
 	ParamEpoch       = "epoch"       // for tiles: keeps caches from mixing the logs before and after a restore
-	ParamPending     = "pending"     // for tiles: true also serves what is sealed and not yet published
-	ParamHint        = "hint"        // for a resolver: the country in which the asker believes a passport to live
+	ParamPending     = "pending"     // for tiles: true also serves entries that are sealed but not yet published
+	ParamHint        = "hint"        // for a resolver: the country that the client expects to host the passport
 	ParamAccredited  = "accredited"  // for a JWK Set: a role in which the organisation must be active
 	ParamRole        = "role"
 	ParamName        = "name"
@@ -114,7 +114,7 @@ const (
 	ParamStatus      = "status"
 )
 
-// Consistency says how current the answer to a read must be (DESIGN 9).
+// Consistency says how fresh the response to a read must be (DESIGN 9).
 type Consistency string
 
 // The levels of consistency.
@@ -127,8 +127,8 @@ const (
 // RecordPath returns the path of the record of id.
 func RecordPath(id registry.ID) string { return PathRecords + string(id) }
 
-// HistoryPath returns the path of the operations of id whose seq is greater than after. If after is nil, they
-// begin with the first. If limit is 0, the registry uses DefaultPage.
+// HistoryPath returns the path that lists the operations of id with a seq greater than after. If after is
+// nil, the list starts with the first operation. If limit is 0, the registry uses DefaultPage.
 func HistoryPath(id registry.ID, after *uint64, limit int) string {
 	q := url.Values{}
 	if after != nil {
@@ -140,8 +140,8 @@ func HistoryPath(id registry.ID, after *uint64, limit int) string {
 	return withQuery(RecordPath(id)+SuffixOperations, q)
 }
 
-// BundlePath returns the path of one page of the proof of id. With sealed, the node first waits until all
-// that it shows is published.
+// BundlePath returns the path of one page of the proof of id. With sealed, the node first waits until
+// everything that it has applied is published.
 func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
 	v := url.Values{}
 	if q.From > 0 {
@@ -159,12 +159,12 @@ func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
 	return withQuery(RecordPath(id)+SuffixBundle, v)
 }
 
-// EventsPath returns the path of the events after a place in the journal. If limit is 0, there is no limit.
+// EventsPath returns the path of the events after a cursor. If limit is 0, there is no limit.
 func EventsPath(after Cursor, limit int, follow bool) string {
 	return withQuery(PathEvents, eventsQuery(after, limit, follow))
 }
 
-// SealsPath is like EventsPath, but the seals of the log are among the events.
+// SealsPath is like EventsPath, but includes the log's seals.
 func SealsPath(after Cursor, limit int, follow bool) string {
 	q := eventsQuery(after, limit, follow)
 	q.Set(ParamSeals, "true")
@@ -189,7 +189,7 @@ func eventsQuery(after Cursor, limit int, follow bool) url.Values {
 // organisation.
 type OrganisationQuery struct {
 	Role   registry.Role
-	Name   string // how the name begins, in upper or lower case
+	Name   string // a case-insensitive prefix of the name
 	Domain string
 	LEI    string
 	Status registry.OrgStatus

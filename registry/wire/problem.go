@@ -18,16 +18,16 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ProblemBase is the beginning of the type of every problem that the registry defines. The error kind follows
-// (RFC 9457, section 3.1.1).
+// ProblemBase is the prefix of every problem type that the registry defines. The error kind follows it (RFC
+// 9457, section 3.1.1).
 const ProblemBase = "https://dcann.org/problems/"
 
 // TypeBlank is the type of a problem that says no more than its HTTP status, such as 405, 415, or 404 for a
 // path that does not exist.
 const TypeBlank = "about:blank"
 
-// kinds is the only table of error kinds and their HTTP statuses (DESIGN 10). It is read in both directions.
-// If two kinds share a status, the first is used for a status with an unknown kind.
+// kinds is the only table of error kinds and their HTTP statuses (DESIGN 10). It is used in both directions.
+// To map a status to a kind, the first matching row wins.
 var kinds = []struct {
 	kind   registry.Kind
 	status int
@@ -61,23 +61,22 @@ func StatusOf(k registry.Kind) int {
 	return http.StatusInternalServerError
 }
 
-// KindOfStatus returns the error kind of an answer that names none. It may come from a proxy, or from a web
-// server at a wrong address, whose 404 says nothing about a record. So the kind is never one that callers
-// would take for a registry's decision, such as NotFound.
+// KindOfStatus returns the error kind for a response that has none. Such a response may come from a proxy
+// or the wrong web server, whose 404 says nothing about a record. The result is therefore never a kind that
+// implies a registry's decision, such as NotFound.
 func KindOfStatus(status int) registry.Kind {
 	switch {
 	case status == http.StatusTooManyRequests:
 		return registry.Quota
 	case status == http.StatusInternalServerError:
 		return registry.Internal
-	case status > http.StatusInternalServerError, status == http.StatusRequestTimeout: // may pass later
+	case status > http.StatusInternalServerError, status == http.StatusRequestTimeout: // may be transient
 		return registry.Unavailable
 	}
 	return registry.Unverifiable
 }
 
-// kindOfRefusal returns an error kind for an answer of a newer registry whose own kind this release does not
-// know.
+// kindOfRefusal chooses an error kind by status, when a newer registry sends a kind that this release does not know.
 func kindOfRefusal(status int) registry.Kind {
 	for _, row := range kinds {
 		if row.status == status {
@@ -90,12 +89,16 @@ func kindOfRefusal(status int) registry.Kind {
 	return KindOfStatus(status)
 }
 
-// Problem is a problem document (RFC 9457). Head belongs to the kind conflict, Country to misdirected, and
-// RetryAfter to quota and unavailable. RetryAfter is in whole seconds, rounded up, and is also sent as the
-// header Retry-After. After and MinIndex belong to conflict. One of them is set if the registry's history
-// lacks the cursor in the request, as after a restore. It is the value to send instead, as ParamAfter or
-// ParamMinIndex. Lost belongs to unverifiable: see registry.Error. With status 503, a resolver sets Country to
-// the country that has failed.
+// Problem is a problem document (RFC 9457). Its extension fields depend on the error kind.
+//
+// A conflict has Head. If the registry's history lacks the request's cursor, as after a restore, a conflict
+// has After or MinIndex. That is the value to send instead, as ParamAfter or ParamMinIndex.
+//
+// The kinds quota and unavailable have RetryAfter, in whole seconds, rounded up. It is also sent as the
+// Retry-After header.
+//
+// The kind misdirected has Country. With status 503, a resolver sets Country to the country that failed. The
+// kind unverifiable can have Lost: see registry.Error.
 type Problem struct {
 	Type       string           `json:"type"`
 	Title      string           `json:"title"`
@@ -104,7 +107,7 @@ type Problem struct {
 	Instance   string           `json:"instance,omitzero"` // urn:request: + the request's ID
 	Head       registry.OpID    `json:"head,omitzero"`
 	Country    registry.Country `json:"country,omitzero"`
-	Endpoints  []string         `json:"endpoints,omitempty"` // of Country, if the node follows a root zone
+	Endpoints  []string         `json:"endpoints,omitempty"` // Country's endpoints, if the node follows a root zone
 	RetryAfter int64            `json:"retryAfter,omitzero"`
 	After      string           `json:"after,omitzero"`
 	MinIndex   string           `json:"minIndex,omitzero"`
@@ -177,7 +180,7 @@ func (p Problem) Err() *registry.Error {
 	}
 }
 
-// maxRetry is the longest wait in seconds that a reader accepts from an answer: a day.
+// maxRetry caps the retry delay that a client accepts from a response, in seconds: one day.
 const maxRetry = 86400
 
 func known(k registry.Kind) bool {
@@ -189,9 +192,9 @@ func known(k registry.Kind) bool {
 	return false
 }
 
-// ReadProblem returns the typed error for an answer that is not 2xx. body may be anything. If it is not a
-// problem document, it did not come from a registry, and the error says so. If the body has no retryAfter,
-// the header Retry-After is used, in seconds or as a date. now is the reader's clock.
+// ReadProblem returns the typed error for a non-2xx response. body may be anything. If it is not a problem
+// document, it did not come from a registry, and the error says so. If the body has no retryAfter, the
+// Retry-After header is used, in seconds or as a date. now is the client's current time.
 func ReadProblem(status int, header http.Header, body []byte, now time.Time) *registry.Error {
 	p, unread := decodeProblem(status, header, body)
 	if p.RetryAfter == 0 {
@@ -217,11 +220,11 @@ func decodeProblem(status int, header http.Header, body []byte) (p Problem, unre
 			cause.PhraseAnswered, status, http.StatusText(status), err)
 	}
 
-	p.Status = status // the transport's status counts if they differ (RFC 9457, section 3.1.3)
+	p.Status = status // the HTTP status takes precedence (RFC 9457, section 3.1.3)
 	return p, ""
 }
 
-// Foreign describes an answer whose media type is not the expected one.
+// Foreign returns the error message for a response with an unexpected media type.
 func Foreign(status int, header http.Header, expected string) string {
 	what := "no media type"
 	if given := mediaType(header.Get("Content-Type")); given != "" {
@@ -240,9 +243,9 @@ func mediaType(contentType string) string {
 // IsMediaType reports whether a Content-Type header names want. It ignores parameters.
 func IsMediaType(contentType, want string) bool { return mediaType(contentType) == want }
 
-// Decode reads a body of this package into v. It skips unknown members, so that a client can read the answers
-// of newer registries. A known name in another case counts as unknown. It refuses duplicate members. The
-// error's kind is Unverifiable: the registry's answer could not be understood.
+// Decode parses one of this package's JSON bodies into v. It ignores unknown fields, so that a client can
+// read responses from newer registries. Field names are case-sensitive, and duplicates are rejected. The
+// error's kind is Unverifiable, meaning that the registry's response could not be understood.
 func Decode(data []byte, v any) error {
 	if err := json.Unmarshal(data, v); err != nil {
 		return registry.Errorf(registry.Unverifiable, "the registry's answer cannot be read: %v", err)

@@ -7,19 +7,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Record is the answer to GET /v1/records/{did}. A deactivated, erased or moved record has neither Record nor
-// Strands (DESIGN 12).
+// Record is the response to GET /v1/records/{did}. For a deactivated, erased or moved record, the fields
+// Record and Strands are absent.
 type Record struct {
 	ID       registry.ID         `json:"id"`
 	Kind     registry.RecordKind `json:"kind"`
 	Status   registry.Status     `json:"status"`
 	To       registry.Country    `json:"to,omitzero"` // where a passport has moved, or is about to move
 	Head     registry.OpID       `json:"head"`        // the newest operation, which is the prev of the next one
-	Seq      uint64              `json:"seq"`         // of the head
+	Seq      uint64              `json:"seq"`         // the head's seq
 	Created  Time                `json:"created"`
 	Updated  Time                `json:"updated"`          // registry time of the head
 	FinalAt  Time                `json:"finalAt,omitzero"` // until then, a stronger key can undo the head
-	Position uint64              `json:"position"`         // of the record's last change in the journal
+	Position uint64              `json:"position"`         // journal position of the record's last change
 	Record   jsontext.Value      `json:"record,omitzero"`  // as signed
 	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
 
@@ -29,32 +29,31 @@ type Record struct {
 	// AccreditedUses are the uses in Record that the accreditation covers. Only an active organisation has any.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
-	// LastEndpoints are those of a deactivated organisation, where a company can still ask for a grant's successor. Only a
-	// resolver sends them.
+	// LastEndpoints are a deactivated organisation's last endpoints, where a company can still ask for a grant's
+	// successor. Only a resolver sends them.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 }
 
-// Proof says what a resolver's answer rests on.
+// Proof describes the checkpoint against which a resolver verified its response.
 type Proof struct {
 	Origin string `json:"origin"` // of the log
 	Size   int64  `json:"size"`
 	AsOf   Time   `json:"asOf"`   // the record may have changed since
-	Quorum string `json:"quorum"` // the witness or group that cosigned; "none" if the trust file demands none
+	Quorum string `json:"quorum"` // the witness or group that cosigned; "none" if the trust file requires none
 
-	// Stale says that a country could not be asked, so that the answer is an earlier one. AsOf gives its age.
+	// Stale says that the response comes from the cache, because a country was unreachable. AsOf gives its age.
 	Stale bool `json:"stale,omitzero"`
 
 	// Restarted is the origin of an earlier log of the same registry that this resolver has seen. The
 	// registry was restored since, and may have lost changes that this resolver never saw.
 	Restarted string `json:"restarted,omitzero"`
 
-	// ZoneStale says that the root zone was not confirmed for over a day. Its board may have decided
-	// otherwise since.
+	// ZoneStale says that the root zone has not been confirmed for over a day. Its board may have changed it since.
 	ZoneStale bool `json:"zoneStale,omitzero"`
 }
 
-// Strand is a strand of a passport; a public one, unless its holder has asked. It has Endpoint or Withheld, never both.
-// On the wire, the member "endpoints" repeats Endpoint, always as an array.
+// Strand is a strand of a passport. Private strands appear only in responses to the holder. A strand has Endpoint or
+// Withheld, never both. On the wire, the field "endpoints" repeats Endpoint, always as an array.
 type Strand struct {
 	ID         string              `json:"id"`
 	Digest     registry.Digest     `json:"digest"`
@@ -67,10 +66,11 @@ type Strand struct {
 	Endpoint   Endpoints           `json:"endpoint,omitempty"`
 	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
 
-	Disclosure string `json:"disclosure,omitzero"` // only in the answer to the holder's own request (SuffixPrivate)
+	Disclosure string `json:"disclosure,omitzero"` // only in the response to the holder's own request (SuffixPrivate)
 }
 
-// encodeStrand adds the member "endpoints". It is no field, so that it cannot be stored and outlive a withheld Endpoint.
+// encodeStrand adds the JSON field "endpoints". It is derived rather than a struct field, so a stored copy cannot reveal
+// a withheld Endpoint.
 func encodeStrand(enc *jsontext.Encoder, s *Strand) error {
 	type fields Strand
 	return json.MarshalEncode(enc, struct {
@@ -99,8 +99,8 @@ func (e *Endpoints) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*[]string)(e))
 }
 
-// Standing is the registry's view of an organisation. Since is the registry time of the last change of
-// Status. Epoch and Reason are those of the last status statement.
+// Standing is an organisation's accreditation status. Since is the registry time at which Status last
+// changed. Epoch and Reason come from the last status statement.
 type Standing struct {
 	Status registry.OrgStatus `json:"status"`
 	Epoch  uint64             `json:"epoch"` // 0 if no status was ever given
@@ -132,7 +132,7 @@ type HistoryEntry struct {
 	Arrival string `json:"arrival,omitzero"`
 }
 
-// ResolveLine is one line of the answer to POST /v1/resolve. The lines have the order of the request.
+// ResolveLine is one line of the response to POST /v1/resolve. The lines are in request order.
 type ResolveLine struct {
 	ID      string   `json:"id"` // as in the request; an invalid one may be cut short
 	Status  int      `json:"status"`
@@ -147,19 +147,19 @@ type OrganisationPage struct {
 	Next          string   `json:"next,omitzero"`
 }
 
-// Submitted is the answer to an operation or statement. The status is 201, or 200 if the registry already
-// knew it. Position is the position of its journal entry. The header Dcann-Index gives the index from which
-// every node shows it.
+// Submitted is the response to an operation or statement. The status is 201, or 200 if the registry already
+// had it. Position is the position of its journal entry. The Dcann-Index header gives the Raft index from
+// which it is visible on every node.
 type Submitted struct {
 	ID       registry.ID   `json:"id"` // the record that it is about
-	Op       registry.OpID `json:"op"` // the name of the operation or statement
+	Op       registry.OpID `json:"op"` // the ID of the operation or statement
 	Seq      uint64        `json:"seq"`
 	Position uint64        `json:"position"`
 }
 
-// BatchLine is one line of the answer to POST /v1/operations/batch. The lines have the order of the request.
-// ID and Op are missing if the line could not be read as an operation. Every node shows the operation from
-// Index on. Index belongs to the incarnation in the answer's header Dcann-Index.
+// BatchLine is one line of the response to POST /v1/operations/batch. The lines are in request order. ID and
+// Op are absent if the line could not be parsed as an operation. The operation is visible on every node from
+// Index onwards. Index belongs to the incarnation in the response's Dcann-Index header.
 type BatchLine struct {
 	Status   int           `json:"status"` // 201, 200, or the status of Problem
 	ID       registry.ID   `json:"id,omitzero"`
@@ -170,7 +170,7 @@ type BatchLine struct {
 	Problem  *Problem      `json:"problem,omitzero"`
 }
 
-// Registry is the answer to GET /.well-known/dcann-registry. It describes the registry.
+// Registry is the response to GET /.well-known/dcann-registry. It describes the registry.
 type Registry struct {
 	Country           registry.Country `json:"country"`
 	Version           string           `json:"version"`                     // of the software
@@ -179,26 +179,26 @@ type Registry struct {
 	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // of logs that a restore ended
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
-	Incarnation       *Incarnation     `json:"incarnation,omitzero"` // absent at level 1
-	Federated         bool             `json:"federated,omitzero"`   // it takes passports and providers of other countries
+	Incarnation       *Incarnation     `json:"incarnation,omitzero"` // absent at cluster version 1
+	Federated         bool             `json:"federated,omitzero"`   // it accepts passports and providers from other countries
 	Policy            registry.Policy  `json:"policy"`
 	Limits            Limits           `json:"limits"`
-	Withheld          []Withholding    `json:"withheld,omitempty"` // by the node that answers
+	Withheld          []Withholding    `json:"withheld,omitempty"` // organisations that the responding node withholds
 
-	// RestorePending is true from this node's restore or recovery until a leader begins the new log. LogOrigin and
-	// CheckpointKey are then those of the log that has ended. It is nil if the node cannot tell, as before 0.17.0.
+	// RestorePending is true from this node's restore or recovery until a leader starts the new log. Meanwhile,
+	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell, as before 0.17.0.
 	RestorePending *bool `json:"restorePending,omitzero"`
 
 	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. It may be empty.
 	Contact string `json:"contact,omitzero"`
 }
 
-// Incarnation is the present incarnation of a registry's journal (DESIGN 8). A new one begins with a restore,
-// and with a recovery that may have lost entries.
+// Incarnation is the current incarnation of a registry's journal (DESIGN 8). A new one starts after a
+// restore, or after a recovery that may have lost entries.
 type Incarnation struct {
 	Number   uint64 `json:"number"`   // as in Cursor
 	Name     string `json:"name"`     // random, 32 hexadecimal digits
-	Position uint64 `json:"position"` // where it begins; it shares earlier entries with the one before
+	Position uint64 `json:"position"` // its first position; earlier entries are shared with the previous incarnation
 }
 
 // Limits are the limits of the HTTP interface. Sizes are in bytes.

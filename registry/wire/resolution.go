@@ -36,8 +36,9 @@ type DocumentMetadata struct {
 	FinalAt       string        `json:"finalAt,omitzero"` // extension: until then the head can be undone
 	Proved        *Proof        `json:"proved,omitzero"`  // extension: only from a resolver
 
-	// Incomplete is an extension: the document lacks a service, because there is no proof from its provider's country. It is
-	// registry.ProviderForeign, or from a resolver also CountryUnreachable, CountrySuspended or CountryUnverifiable.
+	// Incomplete is an extension. It says that the document lacks a service, because there is no proof from the provider's
+	// country. Its value is registry.ProviderForeign. A resolver can also send CountryUnreachable, CountrySuspended or
+	// CountryUnverifiable.
 	Incomplete registry.Withheld `json:"incomplete,omitzero"`
 
 	// Accreditation is an extension. Only the newest version of an organisation's document has it.
@@ -82,10 +83,10 @@ type ResolutionOptions struct {
 	NoCache            *bool  `json:"noCache,omitzero"`
 }
 
-// ResolutionBase is the beginning of the type of every error of DID Resolution. The code follows.
+// ResolutionBase is the prefix of every DID Resolution error type. The code follows it.
 const ResolutionBase = "https://www.w3.org/ns/did#"
 
-// ResolutionCode is the code of an error of DID Resolution.
+// ResolutionCode is a DID Resolution error code.
 type ResolutionCode string
 
 // The codes that the specification defines.
@@ -103,7 +104,7 @@ const (
 
 var codes = map[ResolutionCode]struct {
 	status int
-	kind   registry.Kind // as which clients report it
+	kind   registry.Kind // the kind that clients report
 	title  string
 }{
 	InvalidDID:                 {http.StatusBadRequest, registry.Invalid, "The DID is invalid"},
@@ -125,7 +126,7 @@ func (c ResolutionCode) Status() int {
 	return http.StatusInternalServerError
 }
 
-// Kind returns the kind of error as which clients report a code. It is Internal for an unknown code.
+// Kind returns the error kind that clients report for a code. It is Internal for an unknown code.
 func (c ResolutionCode) Kind() registry.Kind {
 	if row, ok := codes[c]; ok {
 		return row.kind
@@ -138,8 +139,8 @@ func (c ResolutionCode) Error(detail string) *ResolutionError {
 	return &ResolutionError{Type: ResolutionBase + string(c), Title: codes[c].title, Detail: detail}
 }
 
-// Namespace is the beginning of the IRI of every term that the registry defines for DID documents. PathTerms
-// explains the terms. PathContext has their JSON-LD context.
+// Namespace is the IRI prefix of the terms that the registry defines for DID documents. PathTerms explains
+// the terms, and PathContext serves their JSON-LD context.
 const Namespace = "https://dcann.org/ns#"
 
 // ContextTerms is the JSON-LD context of the terms in Namespace. Every document with a context contains it,
@@ -171,7 +172,7 @@ const (
 
 const endpointTerm = `"serviceEndpoint":{"@id":"https://www.w3.org/ns/did#serviceEndpoint","@type":"@id"},`
 
-// The types of services in a DID document (DESIGN 12).
+// The types of services in a DID document (docs/reference/did-method.md).
 const (
 	ServiceVault    = "DataVault"     // a public strand of a passport
 	ServiceProvider = "VaultProvider" // an endpoint of a provider
@@ -179,7 +180,7 @@ const (
 
 // Document is a DID document of the method dcann. All its ids are absolute.
 type Document struct {
-	Context            jsontext.Value       `json:"@context,omitzero"` // an array of texts and objects
+	Context            jsontext.Value       `json:"@context,omitzero"` // an array of strings and objects
 	ID                 registry.ID          `json:"id"`
 	VerificationMethod []VerificationMethod `json:"verificationMethod,omitempty"`
 	Authentication     []string             `json:"authentication,omitempty"`

@@ -18,8 +18,8 @@ const (
 // These paths take an arrival with a bundle (proof.Attach), as TypeJSON. PathAcceptances takes the statement
 // of a foreign provider in the same form.
 const (
-	PathArrivals   = "/v1/arrivals"   // at the recipient, with the donor's bundle
-	PathDepartures = "/v1/departures" // at the donor, with the recipient's bundle
+	PathArrivals   = "/v1/arrivals"   // at the destination registry, with the source registry's bundle
+	PathDepartures = "/v1/departures" // at the source registry, with the destination registry's bundle
 )
 
 // PathApprovals takes an Approval, as TypeJSON of at most MaxApproval bytes.
@@ -28,7 +28,8 @@ const (
 	MaxApproval   = MaxOperation + MaxStatement + 1<<10
 )
 
-// Approval is an organisation's update with the active status that names it. A registry applies both at once, or neither.
+// Approval is an organisation's update, together with the active status statement that refers to it. A registry applies
+// both atomically.
 type Approval struct {
 	Operation string `json:"operation"` // SD-JWT
 	Status    string `json:"status"`    // compact JWS
@@ -54,8 +55,8 @@ var Submissions = []Submission{
 	{registry.TypAcceptance, PathAcceptances, TypeStatement, MaxStatement},
 }
 
-// SubmissionOf returns how to send a signed object. Everything that is not a known statement goes where
-// operations go, and the registry says what is wrong with it.
+// SubmissionOf returns how to send a signed object. Anything that is not a known statement is sent as
+// an operation, so that the registry reports what is wrong with it.
 func SubmissionOf(object []byte) Submission {
 	if !bytes.Contains(object, []byte("~")) {
 		msg, err := jws.Parse(object, MaxStatement)

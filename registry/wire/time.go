@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Time is registry time as text: RFC 3339 in UTC with exactly three decimals, as 2026-11-21T17:50:00.123Z. So
-// each time has one spelling, and texts sort in the order of time. The zero value means none, and is left
-// out.
+// Time is registry time, encoded as RFC 3339 in UTC with exactly three decimals, such as
+// 2026-11-21T17:50:00.123Z. Each time therefore has one spelling, and the strings sort chronologically. The
+// zero value means no time, and is omitted.
 type Time registry.Millis
 
 // SecondsLayout is the form of times in DID Resolution: UTC with Z and no fractions.
@@ -27,7 +27,7 @@ func (t Time) MarshalText() ([]byte, error) { return t.AppendText(nil) }
 // String returns the text of t.
 func (t Time) String() string { return string(AppendTime(nil, registry.Millis(t))) }
 
-// UnmarshalText accepts every time of RFC 3339, in any zone, and cuts it to milliseconds.
+// UnmarshalText accepts any RFC 3339 time, in any zone, and truncates it to milliseconds.
 func (t *Time) UnmarshalText(text []byte) error {
 	at, err := time.Parse(time.RFC3339, string(text))
 	if err != nil {
@@ -44,11 +44,11 @@ func AppendTime(dst []byte, m registry.Millis) []byte {
 	return append(dst, '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
-// AppendSeconds appends m in SecondsLayout, cut to the second.
+// AppendSeconds appends m in SecondsLayout, truncated to the second.
 func AppendSeconds(dst []byte, m registry.Millis) []byte { return append(appendSeconds(dst, m), 'Z') }
 
-// appendSeconds formats m up to the second. It replaces package time, whose formatting took a third of the
-// time to render an answer.
+// appendSeconds formats m up to the second. It avoids package time's formatting, which took a third of the
+// time to render a response.
 func appendSeconds(dst []byte, m registry.Millis) []byte {
 	t := m.Time()
 	year, month, day := t.Date()

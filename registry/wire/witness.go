@@ -17,13 +17,13 @@ import (
 // The HTTP interface of a witness (C2SP tlog-witness).
 const (
 	PathAddCheckpoint = "/add-checkpoint"
-	TypeLogSize       = "text/x.tlog.size" // of the answer with status 409
+	TypeLogSize       = "text/x.tlog.size" // media type of the response with status 409
 
 	maxGrowth        = 63                         // hashes in a consistency proof
 	MaxAddCheckpoint = proof.MaxCheckpoint + 4096 // bytes
 )
 
-// OriginHash returns the name of a log in the addresses of a witness: SHA-256 of its origin, in hexadecimal.
+// OriginHash returns a log's name in a witness's URLs: the SHA-256 of its origin, in hexadecimal.
 func OriginHash(origin string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(origin))) }
 
 // AddCheckpoint asks a witness for a cosignature.
@@ -42,8 +42,7 @@ func (a AddCheckpoint) Bytes() []byte {
 	return append(append(b, '\n'), a.Checkpoint...)
 }
 
-// ParseAddCheckpoint reads the body of a request, without a look at its checkpoint. The error's kind is
-// Invalid.
+// ParseAddCheckpoint parses a request body. It does not validate the checkpoint. The error's kind is Invalid.
 func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 	head, checkpoint, _ := strings.Cut(string(body), "\n\n")
 	lines := strings.SplitN(head, "\n", 1+maxGrowth)
@@ -53,7 +52,7 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 		a.Growth = append(a.Growth, h)
 	}
 
-	// There is only one valid form, so this finds everything that could not be read.
+	// The format is canonical, so re-encoding detects every parse error above.
 	a.Checkpoint = checkpoint
 	if a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
 		return AddCheckpoint{}, registry.Errorf(registry.Invalid,
@@ -62,7 +61,8 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 	return a, nil
 }
 
-// WitnessSize is the refusal of a witness that has cosigned this size last, and not AddCheckpoint.Old.
+// WitnessSize is the error from a witness whose last cosigned size differs from AddCheckpoint.Old. Its
+// value is that size.
 type WitnessSize int64
 
 func (s WitnessSize) Error() string { return fmt.Sprintf("it has cosigned size %d", int64(s)) }
