@@ -16,16 +16,16 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// This file is for a grant without shapes, which gives all files of a strand, whatever they hold.
+// This file handles a grant without shapes, which covers all files of a strand, whatever they contain.
 
-// A vault's content is a stranger's, so the shop reads only so much of it.
+// A vault's content is untrusted, so the shop limits how much it reads.
 const (
-	maxFiles = 100 // of a strand, the newest
+	maxFiles = 100 // per strand, newest first
 	maxBytes = 64 << 10
 )
 
-// File is the beginning of a file in her vault that has no records. The shop understands a JSON object
-// with amounts in euros: {"shoes":38}.
+// File is the start of a vault file that is not a record file. The shop understands a JSON object with
+// amounts in euros: {"shoes":38}.
 type File struct {
 	Name string
 	Text []byte
@@ -56,7 +56,7 @@ func hasRecords(item vault.Item) bool {
 	return ok
 }
 
-// readFile is a plain GET. The client of an access adds the token.
+// readFile is a plain GET. The access's HTTP client adds the token.
 func readFile(ctx context.Context, client *http.Client, url string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -73,7 +73,7 @@ func readFile(ctx context.Context, client *http.Client, url string) ([]byte, err
 	return io.ReadAll(io.LimitReader(answer.Body, maxBytes))
 }
 
-// addFile adds a file to her vault, under a name that the vault chooses.
+// addFile adds a file to the customer's vault, under a name that the vault chooses.
 func addFile(ctx context.Context, access *company.Access, product string, price float64) error {
 	text, err := json.Marshal(map[string]float64{product: price})
 	if err != nil {
@@ -87,5 +87,5 @@ func addFile(ctx context.Context, access *company.Access, product string, price 
 	if err := add(); !errors.Is(err, grant.Replaced) {
 		return err
 	}
-	return add() // she has changed her vault, and the access now leads to the new one
+	return add() // the customer has changed vaults, and the access now points to the new one
 }

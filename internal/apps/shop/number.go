@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// For a customer's mobile number, the shop's record needs the accredited use NumberPurpose:NumberClass.
+// To request a customer's mobile number, the shop's record needs the accredited use NumberPurpose:NumberClass.
 const (
 	NumberPurpose = "DeliveryOfGoods"
 	NumberClass   = "TelephoneNumber"
@@ -20,7 +20,8 @@ const (
 
 const numberCookie = "corner-shop-number"
 
-// askNumber asks for a link alone, and of that for one claim. It has a cookie of its own, so a connected customer stays so.
+// askNumber requests only an identity link, with one claim. It uses a separate cookie, so that a connected customer stays
+// connected.
 func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	request, err := s.Company.Request(r.Context(), grant.Ask{
 		Links:      []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}},
@@ -40,11 +41,12 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Location", link)
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(http.StatusSeeOther)
-	fmt.Fprintln(w, link) // for those who answer with dcann grant approve
+	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
 	return nil
 }
 
-// showNumber takes the wallet's answer. Accept verifies the grant, and its link: attestor, key, time and holder.
+// showNumber handles the wallet's response. Accept verifies the grant, and its link's attestor, key, validity
+// period and holder.
 func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	_, v := s.visitBy(numberCookie, r)
 	if v.request == nil || v.request.Links == nil {

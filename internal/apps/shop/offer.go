@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// OfferID names the shop's offer, which anybody can accept in her wallet without having been to the shop.
+// OfferID is the ID of the shop's offer. Anyone can accept it in a wallet without visiting the shop.
 const OfferID = "beans"
 
-// survey serves that offer, and takes the grants that accept it.
+// survey serves the offer, and handles the grants that accept it.
 type survey struct {
 	shop   *Shop
 	offers *company.Offers
 
 	mu      sync.Mutex
-	members map[registry.ID]bool // a real shop stores the text of each grant under its passport
+	members map[registry.ID]bool // a real shop stores each signed grant under its passport
 }
 
 // offer adds the routes of the offer to the site.
@@ -43,8 +43,8 @@ func (s *Shop) offer(mux *http.ServeMux) {
 	mux.HandleFunc("GET /accepted", v.accepted)
 }
 
-// accepted takes the wallet's answer. Anybody can send such a link to another person. So it neither reads nor sets the
-// cookie, and shows nothing from the vault.
+// accepted handles the wallet's response. Anyone can send such a link to another person, so this handler neither reads
+// nor sets the cookie, and shows nothing from the vault.
 func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	access, offer, err := v.offers.Accept(r.Context(), r.URL.Query())
 	if err == nil {
@@ -57,7 +57,8 @@ func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	v.shop.Show(w, r, Page{Accepted: offer})
 }
 
-// readOnce reads the purchases of a new member. Each read costs the shop money, and a link can come any number of times.
+// readOnce reads a member's purchases only the first time. Each read costs the shop money, and the link can be opened
+// any number of times.
 func (v *survey) readOnce(ctx context.Context, access *company.Access) error {
 	passport := access.Grant().Iss
 	v.mu.Lock()

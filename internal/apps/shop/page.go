@@ -15,27 +15,27 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Page is what a customer sees. The zero Page invites her to connect her passport.
+// Page is what a customer sees. The zero Page invites the customer to connect a passport.
 type Page struct {
-	Vault string // at which the shop has read; empty if it has read nothing
-	Err   error  // why it has read nothing
-	Row   string // URL of the shop's row in her wallet
-	Hint  string // shown if she has no purchases yet
+	Vault string // the vault that the shop has read; empty if it has read nothing
+	Err   error  // why the shop has read nothing
+	Row   string // the URL of the shop's entry in the customer's wallet
+	Hint  string // shown if the customer has no purchases yet
 
 	Purchases  []Purchase
-	Since      string // their first month; empty if the grant has all
+	Since      string // the first month granted; empty if the grant covers all months
 	Own        int    // how many of them the shop has signed
 	Incomplete bool   // lines or files of records were left out
 	Files      []File // only under a grant without shapes
 
-	Number, Attestor string // her mobile number, and the name of who has confirmed it; empty on other pages
+	Number, Attestor string // the customer's mobile number, and its attestor's name; empty on other pages
 
-	Accepted *grant.Offer // that somebody has just accepted
+	Accepted *grant.Offer // the offer that was just accepted, if any
 }
 
 const unknownProduct grant.Reason = "unknown-product"
 
-// messages has words for the reasons that a customer meets most often.
+// messages explains the most common error reasons to the customer.
 var messages = map[grant.Reason]string{
 	company.OfferEnded:     "That offer has ended, so we haven't read any of your data. You can stop sharing in your wallet.",
 	company.Denied:         "You declined our request, so we haven't read any of your data.",
@@ -72,13 +72,13 @@ func (p Page) Summary() string {
 	return text
 }
 
-// view is a Page as the template takes it.
+// view is the template's input for a Page.
 type view struct {
 	Page
 	Name, Message string
 	Retry         bool
 	Products      map[string]float64
-	Spent         []spending // the most first
+	Spent         []spending // largest first
 	Total         float64
 	Skipped       int // files that have no purchases
 	Foreign       int // purchases that are not in euros
@@ -134,7 +134,7 @@ var pageText string
 
 var pageTemplate = template.Must(template.New("page").Parse(pageText))
 
-// ShowHTML writes a page for a browser. Package html/template keeps what comes from her vault from becoming markup.
+// ShowHTML writes a page for a browser. Package html/template escapes the vault's data, so it cannot inject markup.
 func ShowHTML(w http.ResponseWriter, _ *http.Request, p Page) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'")

@@ -20,19 +20,19 @@ var products = map[string]float64{"Coffee beans": 14.5, "Sourdough loaf": 4.8, "
 // maxPurchases is how many records the shop reads for one page. A vault may have any number.
 const maxPurchases = 20_000
 
-// Purchase is a record of the shape purchase. Decode it with a library that compares names exactly: encoding/json
-// would take an unchecked member "PRICE" for "price".
+// Purchase is a record of the shape purchase. Decode it with a case-sensitive library: encoding/json would accept
+// an unvalidated field "PRICE" as "price".
 type Purchase struct {
 	ID       string  `json:"id"`
 	Date     string  `json:"orderDate"`
 	Seller   string  `json:"seller"`
 	Name     string  `json:"name"`
 	Quantity float64 `json:"orderQuantity"`
-	Price    string  `json:"price"` // of the whole line
+	Price    string  `json:"price"` // for the whole line item
 	Currency string  `json:"priceCurrency"`
 }
 
-// readVault returns a page with all that the grant shows.
+// readVault returns a page with all the data that the grant covers.
 func readVault(ctx context.Context, access *company.Access) (p Page, err error) {
 	g := access.Grant()
 	if g.Shapes == nil {
@@ -55,7 +55,8 @@ func readVault(ctx context.Context, access *company.Access) (p Page, err error) 
 	return p, nil
 }
 
-// add adds the records of a file. own says that the shop has signed it: anybody can write its name into "seller".
+// add adds a file's records to the page. own is true if the shop signed the file. The "seller" field proves
+// nothing, because anyone can write the shop's name there.
 func (p *Page) add(file *company.RecordFile, own bool) {
 	p.Incomplete = p.Incomplete || file.Bad > 0
 	for _, record := range file.Records {
@@ -71,7 +72,7 @@ func (p *Page) add(file *company.RecordFile, own bool) {
 	}
 }
 
-// addPurchase adds a signed record to her vault, or a plain file if the grant has no shapes.
+// addPurchase adds a signed record to the customer's vault, or a plain file if the grant has no shapes.
 func addPurchase(ctx context.Context, access *company.Access, product string) error {
 	price, ok := products[product]
 	if !ok {

@@ -1,7 +1,8 @@
-// Package shop is an example of a company's web site, built on package company. A customer shares a year of her
-// purchases. The shop then shows them from her vault, and adds new ones there, signed. It stores none of them.
+// Package shop is an example of a company's web site, built on package company. A customer shares a year of
+// purchases. The shop displays them from the customer's vault, and appends new purchases there as signed
+// records. It stores none of them.
 //
-// cmd/example-shop and dcann demo run it. Copy it to begin your own.
+// cmd/example-shop and dcann demo run it. Copy it as a starting point for your own site.
 package shop
 
 import (
@@ -35,17 +36,17 @@ const (
 
 // Shop serves the site. Set its exported fields, then call Handler.
 type Shop struct {
-	URL      string // of the site, on the company's accredited domain, without a slash at the end
+	URL      string // the site's URL, on the company's accredited domain, without a trailing slash
 	Wallet   string // URL of the wallet to which customers are sent
 	Company  *company.Company
 	Resolver *resolver.Resolver
 	Show     func(http.ResponseWriter, *http.Request, Page) // such as ShowHTML
 
 	mu     sync.Mutex
-	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the grant's text there
+	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the signed grant there
 }
 
-// visit is the session of one browser. It has a request until that is granted, and then an access.
+// visit is one browser's session. It holds the request until the customer approves it, and the access afterwards.
 type visit struct {
 	request *grant.Request
 	access  *company.Access
@@ -91,7 +92,8 @@ func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
 	return s.ask(w, r, []string{Shape}, Since(time.Now()))
 }
 
-// askStrand asks for all files of her strand. Wallets and vaults without shapes can answer that too.
+// askStrand requests all files of the customer's strand. This also works with wallets and vaults
+// that do not support shapes.
 func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error { return s.ask(w, r, nil, "") }
 
 // ask signs a request, keeps it in a new session, and sends the browser to the wallet.
@@ -117,11 +119,11 @@ func (s *Shop) ask(w http.ResponseWriter, r *http.Request, shapes []string, sinc
 	w.Header().Set("Location", link)
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(http.StatusSeeOther)
-	fmt.Fprintln(w, link) // for those who answer with dcann grant approve
+	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
 	return nil
 }
 
-// back takes the wallet's answer. Accept fetches the grant from her vault, and verifies it.
+// back handles the wallet's response. Accept fetches the grant from the customer's vault, and verifies it.
 func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 	if id, v := s.visitOf(r); v.request != nil {
 		access, err := s.Company.Accept(r.Context(), v.request, r.URL.Query())
@@ -133,7 +135,8 @@ func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 	return s.read(w, r)
 }
 
-// read makes the page from her vault, anew each time. So it is empty as soon as she revokes.
+// read builds the page from the customer's vault on every request, so the data disappears as soon
+// as the grant is revoked.
 func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
 	_, v := s.visitOf(r)
 	if v.access == nil {
@@ -161,7 +164,8 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// visitOf finds a visit by its cookie alone. With a value from the URL, somebody could attach his grant to another's visit.
+// visitOf finds a visit only by its cookie. If it used a value from the URL, an attacker could attach a grant to someone
+// else's visit.
 func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
 
 func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {
@@ -174,7 +178,7 @@ func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {
 	return cookie.Value, s.visits[cookie.Value]
 }
 
-// keep stores a visit. When there are too many, any other goes.
+// keep stores a visit. At maxVisits, it evicts an arbitrary one.
 func (s *Shop) keep(id string, v visit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
