@@ -30,27 +30,28 @@ import (
 type answer struct {
 	Result
 	Format   int                                 `json:"v,omitzero"`         // answerFormat; only for an organisation
-	Foreign  []loggedAcceptance                  `json:"foreign,omitempty"`  // strands with a provider in another country
-	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // if it has ever moved: its count and hash in each country
+	Foreign  []loggedAcceptance                  `json:"foreign,omitempty"`  // strands whose provider is in another country
+	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // for a passport that has moved: its entry count and hash in each country
 	Own      uint64                              `json:"own,omitzero"`       // sum of the counts of record and strands only
 	Keys     []uint32                            `json:"keys,omitempty"`     // hashes of the keys that were trusted at the fetch
-	Due      []dueCount                          `json:"due,omitempty"`      // counts to store after the answer; for crash recovery
+	Due      []dueCount                          `json:"due,omitempty"`      // counts that are written after the answer; copied here for crash recovery
 
-	// ClosedIn has, for each country that has closed the passport, the restore epoch of the log that last did so.
+	// ClosedIn maps each country that the passport has left to the restore epoch of the log that last closed its
+	// history there.
 	ClosedIn map[registry.Country]uint64 `json:"closedIn,omitempty"`
 
-	// ClosedAt has the times of those closings.
+	// ClosedAt maps the same countries to the time of that closing.
 	ClosedAt map[registry.Country]registry.Millis `json:"closedAt,omitempty"`
 
-	// Transfers names the transfer operations of a passport that has moved, including undone ones.
+	// Transfers lists the IDs of a moved passport's transfer operations, including undone ones.
 	Transfers []registry.OpID `json:"transfers,omitempty"`
 
-	Extensible *extensible `json:"follow,omitzero"` // nil if a followed log must not prolong its life
+	Extensible *extensible `json:"follow,omitzero"` // nil if following the log must not extend the answer's TTL
 
 	country     registry.Country // the country that gave the answer
 	fingerprint []byte           // set when read from the cache: see fingerprintOf
 	past        bool             // the answer is about an earlier version of the record
-	partial     bool             // a provider is not proved, or has changed since
+	partial     bool             // a provider's record is unproved, or has changed since the fetch
 	rejoin      bool             // a provider of the same country has changed: see Resolver.rejoinLocalProviders
 	fetched     time.Time
 	strands     []merkle.Key
@@ -60,8 +61,8 @@ type answer struct {
 // answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses and no keyring.
 const answerFormat = 1
 
-// outdated reports whether an earlier release stored the answer, without members that this release needs. Such an answer is
-// fetched again, and serves only as a fallback during an outage.
+// outdated reports whether an earlier release stored the answer without fields that this release needs. Such an answer
+// is fetched again, and serves only as a fallback during an outage.
 func (a *answer) outdated() bool {
 	if a.Organisation != nil {
 		return a.Format < answerFormat

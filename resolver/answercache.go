@@ -62,20 +62,21 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		}
 	}
 
-	// A cache miss. Only cached results get a valid Stamp (a kind of ETag).
+	// This is a cache miss. Only cached results get a valid Stamp (a kind of ETag).
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
 	silent, probing := t.ProbeSilence(home.Signers, home.Nodes)
 	if cacheable && t.Breaker.IsDown(home.Signers) {
 		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, home); fallback != nil {
 			if !probing {
-				_, _ = c.startFetch(ctx, country, id, home, q) // it becomes the probe, if one is due
+				_, _ = c.startFetch(ctx, country, id, home, q) // this fetch becomes the breaker's probe, if a probe is due
 			}
 			return fallback.withZoneStatus(home), nil
 		}
 	}
 
-	// The lookups of a batch must not each wait anew for the same silent probe.
+	// Fail at once if the running probe has already stalled for q.Silence. Otherwise each lookup of a batch would wait
+	// that long again.
 	if q.Silence > 0 && silent >= q.Silence {
 		return c.afterFailure(ctx, country, id, home, q, flight.ErrUnfinished)
 	}
@@ -92,18 +93,19 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		return c.afterFailure(ctx, country, id, home, q, err)
 	}
 
-	// A shared fetch can be older than this call, so the caller may already have seen a newer record. The next fetch cannot be.
+	// A shared fetch may have started before this call, so its result can be older than a record that the caller has
+	// already seen. In that case, fetch once more: the second fetch starts after this call.
 	if cacheable && !q.refetching && c.isSuperseded(a) {
 		q.refetching = true
 		q.Batch = nil
-		q.Miss = nil // the caller has paid for this lookup
+		q.Miss = nil // the caller's rate limit has already counted this lookup
 		return c.get(ctx, country, id, q, ttl)
 	}
 	return a.clone().withZoneStatus(home), nil
 }
 
-// limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast in a confirmed outage. A row of a list
-// does not, because its last retry must find out whether the outage has ended.
+// limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed
+// outage. A lookup in a batch keeps waiting, because its last retry must find out whether the outage has ended.
 func (q Query) limitWait(ctx context.Context, t *transport.Country, home Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:
@@ -125,7 +127,8 @@ func (c *answerCache) mayUseCache(q Query) bool {
 	return c.options.Refresh > 0 && !q.Fresh && !q.past()
 }
 
-// afterFailure returns a stale answer if err is an outage and there is one. Otherwise it returns the caller's error.
+// afterFailure returns a stale cached answer if err is an outage and such an answer exists. Otherwise it converts err
+// to the error for the caller.
 func (c *answerCache) afterFailure(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	err error) (*answer, error) {
 	if errors.Is(err, flight.ErrUnfinished) {
@@ -143,11 +146,11 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 	return nil, failure
 }
 
-// absenceLife is the TTL of a proved absence. It is short because a node that lags slightly proves the absence of a
-// passport that was just created, and its holder is waiting.
+// absenceLife is the TTL of a proof that a record does not exist. It is short because a slightly lagging node also
+// proves the absence of a newly created passport, whose holder is waiting.
 const absenceLife = 2 * time.Second
 
-// recent returns the cached answer, or nil if it has expired or something that was proved later invalidates it.
+// recent returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
 func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl time.Duration, search bool) *answer {
 	a, log := s.answer(id, home.Signers)
 	if a == nil || a.outdated() {
@@ -166,7 +169,8 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 		ttl = min(ttl, absenceLife)
 	}
 
-	// In a followed country, the log can end the answer early, or extend it.
+	// If the resolver follows this country's log, new log entries can invalidate the answer early, and their absence
+	// extends its TTL.
 	news := c.fetcher.newsOf(a, s.stamp)
 	if news.state != nil && !news.state.doubt && news.state.home.basis() == home.basis() {
 		c.extend(a, news)
@@ -186,8 +190,8 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 	return a
 }
 
-// changesOf reports what is known to have changed since an answer, by the stored counts or by the followed log. record includes the
-// strands. A count that cannot be read is taken for a change of the record.
+// changesOf reports whether the record (including its strands) or a provider has changed since the answer was fetched.
+// It checks the stored counts and the followed log. An unreadable count is treated as a change to the record.
 func (s countryStore) changesOf(a *answer, n news) (record, provider bool) {
 	own, all, err := a.sumCounts(s.entries)
 	counted := all != a.counts
@@ -252,7 +256,7 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registr
 	return a
 }
 
-// usableAsFallback makes all checks of staleFallback except that of the counts. a may be nil.
+// usableAsFallback performs all of staleFallback's checks except the comparison of counts. a may be nil.
 func (c *answerCache) usableAsFallback(a *answer, log currentLog, home Registry) bool {
 	if a == nil || !c.withinMaxStale(a) || !a.stillTrusted(home) {
 		return false
@@ -261,8 +265,9 @@ func (c *answerCache) usableAsFallback(a *answer, log currentLog, home Registry)
 	return currentOrPreviousLog && !errors.Is(c.fetcher.countries.compareZones(a.country, home.Zone), Unverifiable)
 }
 
-// withinMaxStale reports whether an answer is young enough to serve as a fallback. An organisation is never reported as
-// suspended or revoked beyond MaxAge. An absence is no fallback: it is returned as an error, which cannot be marked as stale.
+// withinMaxStale reports whether an answer is recent enough to serve as a fallback. For a suspended or revoked
+// organisation, the limit is MaxAge instead of MaxStale. A proof of absence is never a fallback, because it is returned
+// as an error, which cannot be marked as stale.
 func (c *answerCache) withinMaxStale(a *answer) bool {
 	age := c.options.MaxStale
 	standing := cmp.Or(a.Organisation, new(wire.Standing)).Status
@@ -281,7 +286,7 @@ func (a *answer) stillTrusted(home Registry) bool {
 	trusted := trustedKeyHashes(home.Signers, a.Proof.Origin)
 	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
 
-	// If the user's own trust file overrides the zone (demanded), only an exact match of the fingerprint is enough.
+	// If the user's trust file overrides the zone (demanded), the fingerprint must match exactly.
 	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
 }
 

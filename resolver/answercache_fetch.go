@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
-// This file handles the misses of the answerCache: it decides which callers share a fetch, and stores what the fetch brings.
+// This file handles cache misses. It decides which callers share a fetch, and caches the result.
 
-// startFetch returns the fetch that answers a query, which may be that of another caller. The error is that of Query.Miss.
+// startFetch starts a fetch for a query, or joins another caller's fetch. It fails only if Query.Miss returns an error.
 func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, home Registry,
 	q Query) (*flight.Flight[*answer], error) {
 	// A batch may have prefetched its bundle before another caller arrived, so its fresh lookups are not shared.
@@ -22,7 +22,8 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 		}
 	}
 
-	// The caller may veto the request. While the circuit breaker is open, none is sent.
+	// Let the caller veto the request. This is skipped while the circuit breaker is open, since no request is sent
+	// then.
 	if q.Miss != nil && !c.fetcher.transportOf(country).Breaker.IsOpen() {
 		if err := q.Miss(country); err != nil {
 			return nil, err
@@ -37,7 +38,7 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	})
 
 	switch {
-	case ctx.Err() != nil: // it is never started, so waiting for it times out at once
+	case ctx.Err() != nil: // the fetch is never started, so waiting for it fails at once
 		return fetch, nil
 	case sharesFresh:
 		return c.fresh.Join(c.fetchName(country, id, home, q), fetch), nil
@@ -47,8 +48,8 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	return c.flights.Join(c.fetchName(country, id, home, q), fetch), nil
 }
 
-// fetchName is equal for calls that may share a fetch. They must ask the same and trust the same keys, and no Forget (which raises
-// the generation) must have come between them.
+// fetchName returns the key under which calls share a fetch. Two calls get the same key if they have the same query and
+// trusted keys, and Forget (which increments the generation) was not called between them.
 func (c *answerCache) fetchName(country registry.Country, id registry.ID, home Registry, q Query) string {
 	sum := home.Signers.Sum()
 	generation := c.store.generations.generation(id).number
@@ -109,7 +110,7 @@ func (c *answerCache) answerSaver(id registry.ID, home Registry, began generatio
 			}
 
 			kept := *a
-			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
+			if a.partial { // a zero sum never matches, so the answer serves only as a fallback, with its strands withheld
 				kept.counts = 0
 				kept.Extensible = nil
 			}
@@ -153,7 +154,8 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 	return nil, failure
 }
 
-// reloadTrust asks the Trust for a country's registry again. It returns before if neither signers nor zone have changed.
+// reloadTrust reads a country's registry from the Trust again. If the signers and the root zone are unchanged, it
+// returns the argument before.
 func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
 	now, err := c.trust.Registry(ctx, country)
 	if err != nil || now.basis() == before.basis() {

@@ -11,21 +11,26 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file applies a followed log to the cached answers of its country. An answer whose subjects have no later leaf is
-// "extended": it counts as fetched by the follower's last poll, under that poll's checkpoint. All other rules for cached answers then
-// apply as usual. The stored answer does not change, so following costs the same for any number of them.
+// This file applies a followed log to the cached answers of its country. If the log has no new leaf for any of an
+// answer's subjects, the answer is "extended": it is treated as if the follower's last poll had fetched it, with that
+// poll's checkpoint. All other caching rules then apply as usual. The stored answer is not rewritten, so the cost of
+// following does not depend on the number of cached answers.
 
-// extensible is what a stored answer needs to be extended. Only an answer of a followed country has it.
+// extensible holds the extra data that is needed to extend a stored answer's TTL. It is set only for followed
+// countries.
 type extensible struct {
-	// Zone is the version of the root zone's list of countries. The keys of other countries prove a passport's earlier homes.
+	// Zone is the version of the root zone's country list. It matters because a passport's earlier moves are verified
+	// with other countries' keys.
 	Zone int64 `json:"zone,omitzero"`
 
-	// Local has the strands with a provider in the same country. With these, a changed provider can be joined to the answer.
+	// Local lists the strands whose provider is in the same country. When such a provider changes, the resolver uses
+	// this list to update the endpoints without fetching the passport again.
 	Local []loggedAcceptance `json:"local,omitempty"`
 }
 
-// extensibleOf returns nil for an answer that must expire as usual. A purge changes the answer about a moved passport without a leaf.
-// What a restore has lost depends on this resolver's memory too.
+// extensibleOf returns the data for extending an answer, or nil if the answer must expire as usual. A passport that has
+// moved away is excluded, because a purge changes its answer without adding a leaf. An answer affected by a restore is
+// excluded, because it also depends on what this resolver has stored.
 func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *extensible {
 	if !l.followed || found.Status == "" || found.Status == registry.Moved || len(l.lost) > 0 {
 		return nil
@@ -43,14 +48,15 @@ func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *extensible {
 	return e
 }
 
-// news is what a followed log says about an answer. The zero value says nothing.
+// news describes the changes that a followed log shows since an answer was fetched. The zero value means that nothing
+// is known.
 type news struct {
 	state     *followed
-	own       follow.Verdict // on the record and its strands
-	providers follow.Verdict // on the providers in the same country
+	own       follow.Verdict // for the record and its strands
+	providers follow.Verdict // for the providers in the same country
 }
 
-// newsOf judges an answer by the leaves that its country's follower has read. stamp may be nil.
+// newsOf checks an answer against the leaves that its country's follower has read. stamp may be nil.
 func (f *fetcher) newsOf(a *answer, stamp *Stamp) news {
 	w := f.followers[a.country]
 	if w == nil {
@@ -72,8 +78,8 @@ func (f *fetcher) newsOf(a *answer, stamp *Stamp) news {
 
 func (n news) changed() bool { return n.own == follow.Changed || n.providers == follow.Changed }
 
-// extend moves a cached answer forward to the follower's last poll, if the log allows that. The caller checks whether the
-// trust of that poll still holds.
+// extend advances a cached answer's proof and fetch time to the follower's last poll, if the log shows no change to the
+// record. The caller checks that the keys used by that poll are still trusted.
 func (c *answerCache) extend(a *answer, n news) {
 	if n.state == nil || a.Extensible == nil || n.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return
@@ -97,16 +103,16 @@ func (c *answerCache) extend(a *answer, n news) {
 	if n.state.polled.After(a.fetched) {
 		a.fetched = n.state.polled
 	}
-	if a.FinalAt < a.Proof.AsOf { // it ends without a leaf
+	if a.FinalAt < a.Proof.AsOf { // the recovery window has ended, which adds no leaf to the log
 		a.FinalAt = 0
 	}
 }
 
-// followedLife returns for how long after its fetch polls extend a cached answer: between 18 hours and nearly a day. It differs from
-// record to record, so that answers which were fetched together do not expire together.
+// followedLife returns the maximum time after a fetch for which polls can extend a cached answer: between 18 hours and
+// nearly a day. It varies by record, so that answers fetched together do not expire together.
 func (a *answer) followedLife() time.Duration {
 	const shortest = 18 * time.Hour
-	const longest = LongestStale - proof.MaxAge // the last poll's seal lasts that much longer
+	const longest = LongestStale - proof.MaxAge // the last poll's seal stays valid for another proof.MaxAge
 	return shortest + time.Duration(binary.BigEndian.Uint64(a.fingerprint)%uint64(longest-shortest))
 }
 

@@ -13,12 +13,12 @@ type Batch struct {
 	ahead prefetcher
 }
 
-// NewBatch returns the Batch of these identifiers. It does no I/O. Call Find for each of them, roughly in their order,
-// with Query.Batch set, and Close afterwards. Call Find from several goroutines: verification then uses all processors,
-// and the cache's disk writes overlap.
+// NewBatch returns a Batch for these identifiers. It does no I/O. Call Find for each identifier, roughly in order, with
+// Query.Batch set, and then call Close. Call Find from several goroutines, so that verification uses all cores and the
+// cache's disk writes overlap.
 //
-// A proof may arrive a few seconds before its call of Find. It is not requested before NewBatch, nor longer ago than a
-// positive Options.Refresh. That holds with Query.Fresh too.
+// A proof may be fetched a few seconds before the Find call that uses it, even with Query.Fresh. It is never requested
+// before NewBatch. If Options.Refresh is positive, that also limits the proof's age.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.ahead.life, b.ahead.end = context.WithCancel(r.fetcher.runner.Context())

@@ -44,20 +44,20 @@ type Shelf string
 // The shelves.
 const (
 	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after LongestStale
-	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist; 111 more for a changed record
+	Counts   Shelf = "counts"   // 45 bytes for each record or strand ever proved to exist, plus 111 for a record that has changed
 	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
-	Logs     Shelf = "logs"     // the largest checkpoint of each log; of each country, the present log and removed keys
+	Logs     Shelf = "logs"     // each log's largest checkpoint, and each country's current log and removed keys
 	Evidence Shelf = "evidence" // proofs of a log's misbehaviour, for audit.Check: see EvidenceKey
-	Unproved Shelf = "unproved" // per log, the last two checkpoints for which a node gave no consistency proof
+	Unproved Shelf = "unproved" // for each log, the last two checkpoints that a node failed to prove consistent
 )
 
 // store wraps the Cache with this process's locks and version counters. All layers share one store.
 type store struct {
 	cache       Cache
 	absent      *Memory                     // negative cache; separate, so that a flood of unknown identifiers evicts no real answer
-	versions    [versionSlots]atomic.Uint32 // by hash of a key; incremented on each write, so that readers notice it
+	versions    [versionSlots]atomic.Uint32 // indexed by key hash; incremented on each write, so that readers can detect changes
 	writing     [1 << 12]sync.Mutex         // striped record locks: see countryStore.lock
-	swapping    sync.Map                    // country -> chan struct{}, a lock that can be waited for with a context: see compareAndSwap
+	swapping    sync.Map                    // country -> chan struct{}, used as a lock with a cancellable wait: see compareAndSwap
 	generations generations                 // detects a call of Forget during a fetch
 }
 

@@ -46,7 +46,8 @@ func (l *lookup) count(k merkle.Key) (rollback.Count, error) {
 	return c, err
 }
 
-// readCount is a count as it was read. slotVersion tells whether this process has written the count since.
+// readCount is a count that was read from the store. Its slotVersion shows whether this process has written the count
+// since then.
 type readCount struct {
 	count rollback.Count
 	slotVersion
@@ -81,7 +82,7 @@ func (l *lookup) commit(a *answer, asked bool) error {
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
 			subjects = append(subjects, k)
-			if before.Count > 0 { // a record's first answer has no old answer to protect, so it saves the space
+			if before.Count > 0 { // the first answer for a record replaces nothing, so it needs no copy of the counts
 				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.Bytes()})
 			}
 		}
@@ -96,7 +97,8 @@ func (l *lookup) commit(a *answer, asked bool) error {
 	// answer is still cached, but as partial: it then serves only during an outage.
 	a.partial = a.partial || all != a.counts
 	if own == a.Own && !a.past {
-		// End the backoff first. A caller who finds this answer may ask again at once, as a gate does after a restore.
+		// End the backoff before caching the answer. A caller that reads the answer may query again at once, as a gate
+		// does after a restore.
 		if !a.partial {
 			l.link.succeeded(a.ID)
 		}

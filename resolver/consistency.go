@@ -24,7 +24,7 @@ import (
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {
 	Sealed proof.Sealed  `json:"sealed"`
-	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file whose witnesses were consulted
+	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file that was in use when the witnesses were queried
 }
 
 // advance checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest.
@@ -40,8 +40,9 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 		if known.Trust == l.signers.Sum() {
 			done, err = l.replaceCheckpoint(ctx, before, known, s, c)
 		} else {
-			// This is the first contact with the log, or the trust file is new. The witnesses are asked once for all lookups. The step
-			// may store another lookup's checkpoint, so the loop then compares with that.
+			// This is the first contact with the log, or the trust file has changed. Query the witnesses once, in a
+			// step that concurrent lookups share. That step may store another lookup's checkpoint, so the next
+			// iteration compares this checkpoint with the stored one.
 			err = l.runShared(ctx, "first contact "+c.Origin, func(ctx context.Context, l *lookup) error {
 				_, err := l.replaceCheckpoint(ctx, before, known, s, c)
 				return err
@@ -55,8 +56,9 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 	return l.cache.setCurrentLog(ctx, c, l.signers)
 }
 
-// replaceCheckpoint is one attempt of advance. before is the stored form of known. done is false if that has changed meanwhile. Two
-// extensions of one checkpoint can contradict each other, so the loser of that race must be compared with the winner.
+// replaceCheckpoint makes one attempt to store a checkpoint for advance. before is the encoded form of known. done is
+// false if the stored value has changed in the meantime. The caller must then compare again, because two extensions of
+// one checkpoint can contradict each other.
 func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known largestCheckpoint, s proof.Sealed,
 	c proof.Checkpoint) (done bool, _ error) {
 	next := largestCheckpoint{s, l.signers.Sum()}
@@ -101,7 +103,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 		err = audit.CompareSeals(l.signers, known, s)
 	case known.Log != "" && known.Seal.Epoch == c.Epoch: // the same log, signed with a key that has since been replaced
 		k, err = (&proof.Bundle{Log: known.Log}).Checkpoint()
-	default: // none is known, or the user has trusted another registry of the same name
+	default: // no checkpoint is stored, or it is from a previously trusted registry with the same name
 		return false, nil
 	}
 	if err != nil {
@@ -119,7 +121,7 @@ func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint
 		return err
 	}
 
-	// Keep both: the tiles of the larger log could later prove a fork.
+	// Store both checkpoints, since the larger log's tiles could later prove a fork.
 	both := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{other.Note, c.Note}}.Line()
 	_ = l.cache.Update(Unproved, keyOf(c.Origin), func([]byte) []byte { return both })
 	return errorf(classify(err).Kind, "%s has a checkpoint of the log %s at size %d, "+
@@ -140,7 +142,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 		return err
 	}
 
-	// A proof with too few entries is harmless if it comes from an earlier state of the same log: the node only lags.
+	// A proof with too few entries is harmless if it comes from an earlier state of the same log. The node is only
+	// lagging.
 	behind, err := l.compare(ctx, known.Sealed, s, c)
 	behind = behind && errors.Is(refusal, proof.ErrFewer)
 	if behind && err == nil {
@@ -154,8 +157,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 		}
 	}
 
-	// Prefer the comparison's error if it suggests misbehaviour, or if the node lags. A node that is cut off from its cluster
-	// lacks the newer tiles, so it cannot prove consistency, and that is only an outage.
+	// Prefer the comparison's error if it suggests misbehaviour, or if the node lags. A node that is partitioned from
+	// its cluster lacks the newer tiles and cannot prove consistency, which counts as an outage.
 	if err != nil && (behind || classify(err).Kind == Unverifiable) {
 		return err
 	}
@@ -172,7 +175,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	refusal = cause.Errorf("%w (if the registry was restored from a backup or has a new signing key, %s from the operator)",
 		refusal, cause.PhraseUntrustedLog)
 
-	// It looks like a restore if a trusted log of the country has the same host, and all its trusted logs have lower epochs.
+	// Assume a restore if one of the country's trusted logs has the same host, and all of them have lower epochs.
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
 	host, _, _ := strings.Cut(c.Origin, "/")
 	_, epoch := proof.SplitOrigin(c.Origin)

@@ -23,14 +23,16 @@ import (
 var errDamaged = cause.Errorf("the file %s: move it away to continue; "+
 	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records", cause.PhraseDamaged)
 
-// checksumMember starts the last JSON member of a value in Logs. Without a checksum, a flipped digit in a stored
-// checkpoint would be blamed on the registry. It is optional, because earlier releases neither write nor read it.
+// checksumMember starts the last JSON field of a value in Logs. Without a checksum, a flipped digit in a stored
+// checkpoint would be blamed on the registry. The field is optional, because earlier releases neither write nor read
+// it.
 const checksumMember = `,"crc32":"`
 
-// withChecksum adds the checksum to a JSON object that has members.
+// withChecksum adds the checksum field to a non-empty JSON object.
 func withChecksum(object []byte) []byte { return closeWithChecksum(object[:len(object)-1]) }
 
-// closeWithChecksum takes a JSON object without its closing brace, and appends the checksum of that text and the brace.
+// closeWithChecksum takes a JSON object without its closing brace. It appends a checksum of that text, and closes the
+// object.
 func closeWithChecksum(open []byte) []byte {
 	return fmt.Appendf(bytes.Clone(open), `%s%08x"}`, checksumMember, crc32.ChecksumIEEE(open))
 }

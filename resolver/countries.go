@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// countryState is what a resolver keeps in memory about one country. Verification sees only the second half.
+// countryState is a resolver's in-memory state for one country. The verification code uses only proved.
 type countryState struct {
 	transport *transport.Country
 	proved    *provedState
 }
 
-// provedState is what the lookups of one country share.
+// provedState is the verified state that all lookups in one country share.
 type provedState struct {
 	log       checkedLog
 	zone      atomic.Pointer[loggedZone] // nil before the first check
@@ -66,7 +66,6 @@ func (c *countries) all() map[registry.Country]countryState {
 	return maps.Clone(c.states)
 }
 
-// compareZones calls provedState.compareZones for a country.
 func (c *countries) compareZones(country registry.Country, ours *Zone) error {
 	if ours == nil {
 		return nil

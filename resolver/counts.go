@@ -35,8 +35,8 @@ func (s countryStore) entries(k merkle.Key) (uint64, error) {
 	return c.Count, err
 }
 
-// subject tells proof.Verify what was proved earlier about subject k, so that Verify can refuse a proof of less. checkpoint is
-// that of the proof. A count from before a restore is left to collectCounts.
+// subject returns what was proved earlier about subject k, so that proof.Verify can reject a rollback. checkpoint
+// belongs to the proof being verified. Counts from before a restore are checked by collectCounts instead.
 func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
@@ -50,9 +50,9 @@ func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subj
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts buffers in l.due the counts that an answer raises, and stores the marks of its records. If a restore has lost a
-// change of a subject, that subject keeps its old count and is added to l.lost. The error is errBehind if a concurrent call
-// has proved a higher count.
+// collectCounts buffers in l.due the counts that an answer increases, and stores the marks (see marks.go) of its
+// records. If a restore has lost a change to a subject, that subject keeps its old count and is added to l.lost. The
+// error is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	asked := merkle.RecordKey(string(id))
 	kinds, iats := subjectKinds(l.country, id, a)
@@ -90,10 +90,11 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	return nil
 }
 
-// subjectKinds says what the subjects in the proof of id are. A strand also gets the issue time of its provider's last statement, if
-// that statement is verified, or is from a provider abroad and so cannot be verified here.
+// subjectKinds returns the kind of each subject in the proof of id. For each strand, it also returns the issue time of
+// the provider's last statement. That time is included only if the statement is verified, or comes from a foreign
+// provider and so cannot be verified here.
 //
-// The policy's count restarts after a restore. Keys that a lost policy has removed are still refused: see removedkeys.go.
+// The policy's count restarts after a restore. Keys that a lost policy removed are still rejected: see removedkeys.go.
 func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (map[merkle.Key]rollback.Kind, map[merkle.Key]uint64) {
 	iats := map[merkle.Key]uint64{}
 	kinds := map[merkle.Key]rollback.Kind{
@@ -113,15 +114,16 @@ func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (ma
 	return kinds, iats
 }
 
-// loss is what a lookup knows of a subject that a restore has rolled back.
+// loss describes a subject that a restore has rolled back.
 type loss struct {
-	count uint64       // from before the restore
-	needs repair.Needs // of a record
+	count uint64       // the count before the restore
+	needs repair.Needs // for a record: what must be signed again
 
 	undecided bool // only the record's history can tell whether anything is lost
 }
 
-// carry reports whether a subject's proved count may be merged with the known one. If a restore has lost a change, it notes the loss.
+// carry reports whether a subject's proved count may be merged with the stored count. If a restore has lost a change,
+// it adds the subject to l.lost.
 func (l *lookup) carry(subject *proof.Subject, facts rollback.Facts) (passes bool, _ error) {
 	if facts.Kind == rollback.Record && facts.Restored() {
 		facts.Extends = subject.Extends(facts.Known.Opening)
@@ -145,7 +147,7 @@ func (l *lookup) carry(subject *proof.Subject, facts rollback.Facts) (passes boo
 	return false, nil
 }
 
-// raise stores a count. If the stored count is ahead of it, raise keeps that and returns the error of merge.
+// raise stores a count. If the stored count is newer, raise leaves it unchanged and returns the error from merge.
 func (s countryStore) raise(k merkle.Key, proved rollback.Count) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
@@ -160,7 +162,7 @@ func (s countryStore) raise(k merkle.Key, proved rollback.Count) (refusal error)
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
-// merge is Count.Merge, with the errors of this package.
+// merge calls Count.Merge, and converts its errors to this package's errors.
 func merge(known, proved rollback.Count) (rollback.Count, error) {
 	next, err := known.Merge(proved)
 	switch {

@@ -78,7 +78,7 @@ func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 
 const (
 	lockFile = ".lock"
-	nextFile = ".next" // an answer that is being written, under the lock
+	nextFile = ".next" // temporary file for an answer; written while the lock is held
 )
 
 // sweep deletes the expired answers in a directory that the caller has locked. It runs at most once in LongestStale: the

@@ -5,7 +5,7 @@
 //	r := resolver.New(trust, resolver.Options{Cache: resolver.Dir("/var/lib/shop/dcann")})
 //	passport, err := r.Resolve(ctx, did)
 //
-// Every answer is verified against the registry's signed log, absence too. An error has one [Kind], which
+// Every answer, including an absence, is verified against the registry's signed log. An error has one [Kind], which
 // says what a caller may conclude. The package brings no storage engine, Raft or web server with it.
 //
 // # What a resolver remembers
@@ -28,7 +28,7 @@
 //
 // # Freshness
 //
-// A result is as of a seal that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
+// A result is based on a seal (a signed timestamp) that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
 // and longer only during an outage: then it has Proof.Stale set, and may be as old as Options.MaxStale. An outage
 // is a failure that does not suggest misbehaviour: no response, a response from some other server, a proof that is
 // too old or only lacks cosignatures, or an unknown key before the root zone has been refreshed. An invalid answer
@@ -39,13 +39,13 @@
 //
 // # Several countries
 //
-// A passport that has moved is followed to its new country, also after the old one has left a [Federation].
+// A passport that has moved is followed to its new country, even after the old one has left a [Federation].
 // A provider in another country is proved there. At most 128 fetches for one country run at a time, and concurrent calls
 // for the same record share one fetch.
 //
 // # Availability
 //
-// A stalled request is sent again on another connection, and a slow node's successor is asked too. docs/guides/lookups.md
+// A stalled request is sent again on another connection, and the next node is queried too if a node is slow. docs/guides/lookups.md
 // states what callers can rely on.
 //
 // To read the code, start at Resolver.Find. DESIGN.md in this directory maps its parts.

@@ -17,12 +17,12 @@ import (
 // Kind says why there is no result. It is an error itself, for errors.Is(err, resolver.Absent).
 type Kind string
 
-// Each error of Resolve has one of these kinds. Only Absent, Gone and Moved say anything about the record.
+// Each error of Resolve has one of these kinds. Only Absent, Gone and Moved are proved facts about the record.
 const (
-	Invalid      Kind = "invalid"      // the text is no identifier
+	Invalid      Kind = "invalid"      // the text is not a valid identifier
 	Untrusted    Kind = "untrusted"    // the Trust has no registry for its country
 	Suspended    Kind = "suspended"    // its country is suspended from the federation, or has left it
-	Unreachable  Kind = "unreachable"  // an outage: no node has answered, or witnesses are missing; try again
+	Unreachable  Kind = "unreachable"  // an outage: no node responded, or witness signatures are missing; try again
 	Absent       Kind = "absent"       // proved: there never was such a record
 	Gone         Kind = "gone"         // proved: it is deactivated or erased
 	Moved        Kind = "moved"        // proved: it has left one country, and has not arrived in the next
@@ -33,7 +33,7 @@ const (
 
 func (k Kind) Error() string { return string(k) }
 
-// outage reports whether a failure is one of availability, so that the last proved answer may still be used.
+// outage reports whether a failure is an availability problem, during which the last proved answer may still be used.
 func (k Kind) outage() bool { return k == Unreachable || k == Stale }
 
 // Error is the type of the errors of Resolve.
@@ -43,20 +43,23 @@ type Error struct {
 	Result *Result    // for Absent, Gone and Moved: what was proved, without keys and strands
 	Lie    *audit.Lie // for Unverifiable, if there is evidence against the log; it is kept in the Cache
 
-	RetryAfter time.Duration // with Options.Backoff: how long this error is repeated without asking
+	RetryAfter time.Duration // with Options.Backoff: how long this error is returned without a new request
 
-	// Country is the country whose lookup has failed. After a move, that is not the identifier's. It is empty if none was asked.
+	// Country is the country in which the lookup failed. After a move, it differs from the country in the identifier.
+	// It is empty if no country was queried.
 	Country registry.Country
 
 	// UnknownLog is set for Unreachable if the registry seems to have been restored, and the trust file lacks its new log.
 	// Waiting does not help then.
 	UnknownLog bool
 
-	// Lost is set for Unverifiable if the proof is good, but a restore of the registry has lost a change that was proved before.
-	// The record is refused until its owner, or for a status the registry's operator, has signed that change again.
+	// Lost is set for Unverifiable if the proof is valid, but a restore of the registry has lost a change that was
+	// proved before. The record is rejected until that change is signed again: by the record's owner, or by the
+	// registry's operator if it was a status change.
 	Lost bool
 
-	// RequestID is the ID under which the node has logged the failed request, if its response gave a valid one. It is not in Detail.
+	// RequestID is the ID under which the node logged the failed request, if its response had a valid ID. Detail does
+	// not include it.
 	RequestID string
 
 	partial     bool // the country has proved the record, and only a provider's proof has failed
@@ -69,7 +72,7 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
 
-// As lets this module's health reports find the cause of the error. It finds nothing else.
+// As exposes the error's cause to this module's health reports. It matches no other target.
 func (e *Error) As(target any) bool { return cause.As(e.cause.Err(), target) }
 
 // refusals maps each Kind to the registry.Kind that a server reports for it.
@@ -90,7 +93,7 @@ func (e *Error) Refusal() *registry.Error {
 	}
 }
 
-// errorf and classify create the errors that may quote a URL. They remove its credentials.
+// errorf returns an *Error. Like classify, it removes the credentials from any URL in the message.
 func errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...)), cause: cause.Among(args...)}
 }
@@ -111,12 +114,13 @@ func classify(err error) *Error {
 	switch kind := registry.KindOf(err); {
 	case errors.Is(err, proof.ErrStale):
 		e.Kind = Stale
-	// Missing cosignatures, or a reply from something other than a registry, are an outage unless misbehaviour is proved.
+	// Missing cosignatures, or a response from a server that is not a registry, count as an outage unless misbehaviour
+	// is proved.
 	case e.Lie == nil && (errors.Is(err, proof.ErrNoQuorum) || errors.Is(err, client.ErrNoRegistry)):
 		e.Kind = Unreachable
 	case kind == registry.Unavailable, kind == registry.Quota, kind == registry.Internal:
 		e.Kind = Unreachable
-	// Any other refusal is an unproved claim of the node.
+	// Any other rejection is an unproved claim by the node.
 	case kind != registry.Unverifiable:
 		e.Detail = fmt.Sprintf("expected a proof, and the node only says: %s: %s", kind, e.Detail)
 	}

@@ -23,8 +23,8 @@ import (
 // usually means trying the next. The work at a single node is a lookup (lookup.go). Throughout, home is the country's
 // registry: its nodes, and the keys that are trusted for it.
 
-// fetcher connects transport and verification: package transport chooses the nodes, and a lookup verifies what one node sends.
-// The fetcher classifies each failure for the transport. It knows nothing of passports that move.
+// fetcher connects transport and verification: package transport chooses the nodes, and a lookup verifies what one node
+// sends. The fetcher classifies each failure for the transport. It does not follow moves between countries.
 type fetcher struct {
 	options      Options
 	store        *store
@@ -61,12 +61,13 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	if q.Batch != nil && !q.byHash && !q.past() {
 		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
 		ahead.Store(&prefetch)
-		if prefetch.group != nil { // only a lookup at the node that has sent the proof can use it
+		if prefetch.group != nil { // the proof is usable only in a lookup at the node that sent it
 			home.startAt = prefetch.node
 		}
 
-		// The first lookups of a batch come all at once, and many precede its groups. They share one connection: each new one
-		// would cost a handshake for a single proof, and a handshake that loses packets looks like a silent node.
+		// A batch's first lookups start together, and many run before any bulk request. They share one connection. A
+		// new connection would cost a handshake for a single proof, and a handshake that loses packets looks like an
+		// unresponsive node.
 		home.oneConnection = q.Batch.ahead.isStarting(id)
 	}
 
@@ -80,12 +81,12 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 
 		a, err := l.resolve(ctx, id, q)
 		if err == nil && !l.caughtUp() && f.suggestsLag(a, q) {
-			return errBehind // askNode asks again
+			return errBehind // askNode retries with a linearizable read
 		}
 
 		l.found.answer = a
 		if a != nil && (err == nil || classify(err).Kind.outage()) {
-			const asked = true // the requested record, not one that was proved on the side
+			const asked = true // this is the requested record, not a by-product of the lookup
 			commitErr := l.commit(a, asked)
 			return cmp.Or(err, commitErr)
 		}
@@ -99,7 +100,8 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	return found.answer, nil
 }
 
-// suggestsLag reports whether an answer is worth asking for again, once the node has caught up.
+// suggestsLag reports whether an answer may come from a lagging node, and so should be fetched again after the node has
+// caught up.
 func (f *fetcher) suggestsLag(a *answer, q Query) bool {
 	return a.Status == "" && q.confirmsAbsence() || f.newsOf(a, nil).changed()
 }
@@ -163,7 +165,7 @@ type nodeRequest func(context.Context, *lookup) error
 type nodeResult struct {
 	answer *answer
 	pages  []byte // of a bundle
-	lost   bool   // the pages lack a change that was lost when the registry was restored from a backup
+	lost   bool   // the pages lack a change that a restore of the registry lost
 	proof  Proof
 	zone   registry.ZoneVersion
 
@@ -171,7 +173,7 @@ type nodeResult struct {
 	leaves     follow.Range
 	tile       []byte
 
-	refused []error // the wrong answers of other nodes
+	refused []error // errors of other nodes that returned invalid answers
 }
 
 // ask runs q against the country's nodes until one succeeds. It hedges: if a node is slow, the next is tried in parallel.
@@ -238,7 +240,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	return found[winner], nil
 }
 
-// useNextNode makes later calls start at another node than now.
+// useNextNode makes later calls start at the node after the currently preferred one.
 func (f *fetcher) useNextNode(ctx context.Context, trust Trust, country registry.Country) {
 	if home, err := trust.Registry(ctx, country); err == nil && len(home.Nodes) > 0 {
 		t := f.transportOf(country)
@@ -255,7 +257,7 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 		}
 
 		err = q(ctx, l)
-		zoneErr := l.awaitZoneCheck(ctx) // still open if q has failed before it had a bundle
+		zoneErr := l.awaitZoneCheck(ctx) // the check is still pending if q failed before it received a bundle
 		err = cmp.Or(zoneErr, err)
 		err = l.flushCounts(err)
 		if !errors.Is(err, errBehind) {
@@ -263,7 +265,7 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 		}
 	}
 
-	// The failure may be ours: our copy of the root zone, which lists each country's keys, may lack a new key.
+	// The failure may be caused by an outdated copy of the root zone, which lacks one of the country's new keys.
 	if l.zone != nil && err != nil {
 		return l.diagnoseZone(ctx, err)
 	}

@@ -21,13 +21,14 @@ var severity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
 const rateLimitCause = "the registry's rate limit refuses this resolver's requests (status 429)"
 
-// isFatal reports whether a failure ends the fetch, whatever other nodes would answer. e may be nil.
+// isFatal reports whether a failure ends the fetch without trying other nodes. e may be nil.
 func isFatal(e *Error) bool {
 	if e == nil {
 		return false
 	}
 
-	// Lie is signed evidence against the log, so no other node can do better. A wrong clock is the exception.
+	// Lie is signed evidence against the log, so trying another node cannot help. Evidence of a wrong clock is the
+	// exception.
 	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
 	return logMisbehaved || severity[e.Kind] == 0
 }
@@ -49,7 +50,7 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 		if e.Kind == Unverifiable {
 			refused = append(refused, e)
 		}
-		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // a node that is down must not hide that cause
+		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // keep the more specific error instead of "node unreachable"
 			continue
 		}
 		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {
@@ -59,8 +60,8 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 	return refused, worst
 }
 
-// breakerFailure tells the circuit breaker what to remember of a fetch. e is nil for a success. A throttled country is not down,
-// and pausing its fetches would leave its quota unused.
+// breakerFailure converts the result of a fetch for the circuit breaker. e is nil on success. A rate-limited country is
+// not reported as down, because pausing its fetches would leave its quota unused.
 func breakerFailure(e *Error, began time.Time, throttled bool) (failure transport.Failure) {
 	if e == nil {
 		return failure
@@ -75,7 +76,7 @@ func breakerFailure(e *Error, began time.Time, throttled bool) (failure transpor
 		return failure
 	}
 
-	// The text goes to other callers, so it names no record.
+	// Callers that resolve other records also get this error, so it must not name the record.
 	suffix := errtext.CauseSuffix(e)
 	if e.rateLimited {
 		suffix = ": " + rateLimitCause
@@ -126,7 +127,8 @@ func waitError(country registry.Country, err error) error {
 	return err
 }
 
-// recoverAs turns a panic into an error. No caller could recover on the resolver's own goroutines, so the process would end.
+// recoverAs converts a panic to an error. Callers cannot recover a panic on the resolver's own goroutines, so it would
+// otherwise crash the process.
 func recoverAs(err *error, country registry.Country) {
 	if p := recover(); p != nil {
 		*err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)

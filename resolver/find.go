@@ -13,24 +13,27 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file is the top layer: it follows a passport from country to country, and gets each country's answer from answerCache.
+// This file is the top layer: it follows a passport from country to country, and gets each country's answer from
+// answerCache.
 //
-// A donor is a registry that the passport has moved out of. It closes the passport's history, and answers with the status
-// Moved and a pointer (To) to the next country. It eventually purges the history, and keeps only the pointer. An answer's
-// Openings has, for each country that the passport has left, the number (Count) and the hash of the log entries that the
-// passport had there when it left, and likewise for the answer's own country. Comparing them shows whether the answers
-// of two countries fit together.
+// A source registry (donor in the code) is a registry that the passport has moved out of. It closes the passport's
+// history, and responds with the status Moved and a pointer (To) to the next country. It eventually purges the history,
+// and keeps only the pointer.
+//
+// An answer's Openings holds the number (Count) and hash of the passport's log entries in each country: in every
+// country that it has left, as of the move, and in the answer's own country. Comparing them shows whether two
+// countries' answers are consistent.
 
-// Query has the settings of one call of Find. The zero Query is that of Resolve.
+// Query holds the options of one Find call. Resolve uses the zero Query.
 type Query struct {
-	// Version or Time asks for the record as an operation left it, or as it was at a registry time.
-	// The vaults' endpoints, and whether their providers accept the passport, are still as of now. Such answers are not cached.
+	// Version selects the record as of an operation, and Time selects it as of a registry time. The vaults' endpoints,
+	// and whether their providers accept the passport, are always current. Such answers are not cached.
 	Version registry.OpID
 	Time    registry.Millis
 
-	// Fresh forbids answers from the cache. During an outage the call fails, and the cached answer stays.
-	// Concurrent calls for one record share a fetch only if it starts after all of them. Only the first of them calls Miss.
-	// Outside a Batch, a node must also catch up with its cluster before its proof of an absence counts.
+	// Fresh bypasses the cache. During an outage the call fails, but the cached answer is kept. Concurrent calls for
+	// one record share a fetch only if the fetch starts after all of them, and only the first of them calls Miss.
+	// Outside a Batch, a proof of absence is accepted only from a node that has caught up with its cluster.
 	Fresh bool
 
 	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. The
@@ -46,32 +49,35 @@ type Query struct {
 	// It may be nil.
 	Miss func(registry.Country) error
 
-	// Stamp is filled in like an ETag: Resolver.Current later tells from it whether the result still holds. It may be nil.
+	// Stamp receives the result's dependencies, like an ETag. Pass it to Resolver.Current to check whether the result
+	// is still current. It may be nil.
 	Stamp *Stamp
 
 	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
 	Batch *Batch
 
-	// Silence limits the wait for a country by its silence: the call gives up, as if its context had ended, when the country's
-	// nodes have sent nothing for this long. It suits the lookups of a Batch, which wait for each other on a slow line.
-	// While the circuit breaker's probe runs, the silence since its start counts.
-	// With 0, only the context and the Options limit the wait.
+	// Silence is an idle timeout. The call gives up, as if its context had ended, when the country's nodes have sent
+	// nothing for this long. It suits the lookups of a Batch, which queue behind each other on a slow link. While the
+	// circuit breaker's probe runs, the idle time counts from the start of the probe. If Silence is 0, only the context
+	// and the Options limit the wait.
 	Silence time.Duration
 
-	// Since is what Resolver.Mark has returned for the record, perhaps in another resolver. If a restore has lost a change that
-	// it includes, the record is refused as if this resolver had proved that change. Since implies Fresh. It may be nil.
+	// Since is a value that Resolver.Mark returned for the record, possibly in another resolver. If a restore has lost
+	// a change that the mark covers, the record is rejected as if this resolver had proved that change. Since implies
+	// Fresh. It may be nil.
 	Since []byte
 
-	byHash bool // for privacy: reveal the identifier only to a country that proves that it has the identifier's hash
+	byHash bool // for privacy: query by hash, and send the identifier only if the country has the record
 
 	refetching bool // the first fetch has returned a superseded answer
-	forBatch   bool // the record is the provider of a row in a Batch
+	forBatch   bool // this lookup resolves a provider for a record in a Batch
 }
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }
 
-// confirmsAbsence reports whether an absence is worth a second request. A lagging node proves the absence of a new record, and
-// the caller may take that for its end. Lists and searches expect many absences.
+// confirmsAbsence reports whether a proof of absence must be confirmed with a second request. A lagging node proves
+// that a new record is absent, and the caller may conclude that the record has ended. Batches and searches skip this,
+// since they expect many absences.
 func (q Query) confirmsAbsence() bool { return q.Fresh && q.Batch == nil && !q.byHash }
 
 // Find is Resolve with a Query. For a version that the record never had, the error's kind is Absent.
@@ -120,13 +126,13 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 	for country := known; len(donors) <= registry.MaxMoves; {
 		a, err := r.answers.get(ctx, country, id, q, ttl)
 		switch {
-		// This country can no longer be asked where the passport went, so ask all the others.
+		// This country is no longer available to say where the passport went, so query all the others.
 		case errors.Is(err, Suspended) && exMember == "":
 			exMember = country
 			if country, err = r.search(ctx, id, exMember, err, q, ttl); err != nil {
 				return nil, err
 			}
-		// A donor's unproved pointer leads to an unknown country.
+		// A source registry's unproved pointer leads to an unknown country.
 		case donors != nil && errors.Is(err, Untrusted) && donors[len(donors)-1].purged():
 			return nil, r.deadEndError(donors)
 		case err != nil:
@@ -142,7 +148,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 			return a, nil
 		case a.Status == "" && donors != nil: // the destination proves that it does not have the passport
 			return nil, r.inTransitError(donors, donors[len(donors)-1])
-		case a.Head == "": // erased: no history proves that it lived here, so the country is not stored
+		case a.Head == "": // erased: no history proves that the passport moved here, so do not store the country
 			return a, nil
 		default:
 			if err := r.checkMoves(ctx, a, donors, q); err != nil {
@@ -176,11 +182,13 @@ func (r *Resolver) saveHome(id registry.ID, country registry.Country) error {
 	return cacheError(Homes, key, err)
 }
 
-// purged reports whether a donor's answer has no history. Its To is then an unproved claim of the node.
+// purged reports whether a source registry's answer lacks the history. Its To field is then an unproved claim by the
+// node.
 func (a *answer) purged() bool { return a.Head == "" }
 
-// deadEndError returns the error for a purged donor that points to a country without the passport. Donors purge only after
-// the passport has arrived, so the pointer is false. The purged answers are evicted, and the next try asks other nodes.
+// deadEndError returns the error for a source registry that has purged the passport and points to a country that does
+// not have it. A registry purges only after the passport has arrived, so the pointer is false. deadEndError evicts the
+// purged answers, so that the next attempt queries other nodes.
 func (r *Resolver) deadEndError(donors []*answer) error {
 	for _, d := range donors {
 		if d.purged() {
@@ -191,16 +199,17 @@ func (r *Resolver) deadEndError(donors []*answer) error {
 		donors[0].ID)}
 }
 
-// cycleError returns the error for donors that point to each other. The passport is then in transit from the donor with the
-// longest history.
+// cycleError returns the error for source registries that point to each other. The passport is then in transit from the
+// registry with the longest history.
 func (r *Resolver) cycleError(donors []*answer) error {
-	if i := slices.IndexFunc(donors, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // it may have moved back there
+	if i := slices.IndexFunc(donors, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // the passport may since have moved back to that country
 		return timeoutError(donors[i].country)
 	}
 	return r.inTransitError(donors, slices.MaxFunc(donors, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
 }
 
-// inTransitError returns the error for a passport that has not arrived anywhere. last is the donor that it left most recently.
+// inTransitError returns the error for a passport that has not arrived anywhere. last is the answer of the registry
+// that it left most recently.
 func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 	if last.purged() {
 		return r.deadEndError(donors)
@@ -210,7 +219,7 @@ func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 			last.ID, last.country, last.To)}}
 }
 
-// closingEpochs returns answer.ClosedIn for a verified history. The last closing of each country counts.
+// closingEpochs computes answer.ClosedIn from a verified history. It uses each country's last closing.
 func closingEpochs(h *proof.History) map[registry.Country]uint64 {
 	epochs := map[registry.Country]uint64{}
 	for _, closing := range h.Closings {
@@ -251,9 +260,9 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	return transfers
 }
 
-// closingLog returns the restore epoch of the log in which a donor closed a passport: the newest one that had begun by then. An
-// epoch is the time of its restore. If the donor has purged the history, or the present epoch lies in the future because of a
-// wrong clock, it returns the present epoch.
+// closingLog returns the restore epoch of the log in which a source registry closed a passport. That is the newest log
+// that had started by the time of the closing, since an epoch is the time of its restore. It returns the current epoch
+// if the history was purged, or if a wrong clock has put the current epoch in the future.
 func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (epoch uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {
@@ -274,14 +283,14 @@ func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Repl
 	return epoch
 }
 
-// history returns what the rules for moves need of an answer.
+// history returns the fields of an answer that package rollback needs to check moves.
 func (a *answer) history() rollback.History {
 	_, epoch := proof.SplitOrigin(a.Proof.Origin)
 	return rollback.History{Country: a.country, Epoch: epoch, Head: a.Head,
 		Openings: a.Openings, ClosedIn: a.ClosedIn, ClosedAt: a.ClosedAt, Transfers: a.Transfers}
 }
 
-// continues checks that a's history extends the history that each donor had when the passport left it.
+// continues checks that a's history extends the history that each source registry had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
 		switch a.history().Fit(d.history()) {

@@ -12,17 +12,19 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file reads the log of a country in Options.Follow. A poll proves the newest checkpoint like any answer, under the quorum, and
-// then reads and verifies the leaves up to it. answercache_follow.go applies the result to cached answers.
+// This file follows the log of a country in Options.Follow. Each poll verifies the newest checkpoint and its witness
+// quorum, and then reads and verifies the leaves up to that checkpoint. answercache_follow.go applies the result to
+// cached answers.
 
 const (
 	pollEvery      = 2 * time.Second
 	followedLeaves = 1 << 20        // the capacity of a country's table
-	leavesAtOnce   = 32 * tileWidth // read in one round trip
-	backfillTakes  = 2 * pollEvery  // at most, since the next poll waits for it
-	backfillPause  = time.Minute    // after a failure to read older leaves
+	leavesAtOnce   = 32 * tileWidth // the number of leaves read in one round trip
+	backfillTakes  = 2 * pollEvery  // timeout of one backfill step, which delays the next poll
+	backfillPause  = time.Minute    // backoff after a failed backfill
 
-	// A node can hide a public strand, and no leaf reveals that. So the daily fetches of an answer should not all go to one node.
+	// nextNodeEvery is how often the follower switches nodes. A node can hide a public strand without any trace in the
+	// log, so an answer's daily refetches should not all go to the same node.
 	nextNodeEvery = time.Hour
 )
 
@@ -32,22 +34,22 @@ type follower struct {
 	trust   Trust
 	country registry.Country
 	erased  func(subject merkle.Key) // deletes a cached answer
-	slot    uint32                   // of store.versions; it rises with each new state, which ends the stamps
+	slot    uint32                   // index in store.versions; incremented with each new state, to invalidate stamps
 
 	state  atomic.Pointer[followed]
-	wanted atomic.Int64 // the lowest log size of an answer that was older than the table; 0: none
+	wanted atomic.Int64 // the earliest leaf position that a lookup needs before the table's start; 0 if none
 }
 
-// followed is how far a follower has come. It is immutable, except that its table grows.
+// followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
 type followed struct {
 	table *follow.Table    // nil before the first poll
-	home  Registry         // the trust under which the table was read
-	head  proof.Checkpoint // the newest that was proved
-	end   merkle.Log       // the log as far as its leaves are read; behind head while the follower catches up
+	home  Registry         // the trusted keys that verified the table
+	head  proof.Checkpoint // the newest verified checkpoint
+	end   merkle.Log       // the log up to the last leaf read; behind head while the follower catches up
 
-	proof  Proof     // of the newest checkpoint up to which all leaves are verified
-	polled time.Time // when the last poll began that reached the log's end; at first, when the follower started
-	doubt  bool      // the log has been seen to go on since then, with leaves that are not verified
+	proof  Proof     // describes the newest checkpoint whose leaves are all verified
+	polled time.Time // start time of the last complete poll; initially, the follower's start time
+	doubt  bool      // the log may have new leaves since that poll, which are not yet verified
 }
 
 func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(merkle.Key)) *follower {
@@ -71,7 +73,7 @@ func (w *follower) run(ctx context.Context) {
 	polls := time.Tick(min(pollEvery, max(w.fetcher.options.Refresh, time.Second)/2))
 	nextNode := time.Tick(nextNodeEvery)
 	var failing bool
-	var pause period // of the backfill
+	var pause period // backoff after a failed backfill
 
 	for first := true; ; first = false {
 		failure := w.poll(ctx)
@@ -101,7 +103,7 @@ func (w *follower) run(ctx context.Context) {
 	}
 }
 
-// poll reads the log up to its newest checkpoint, or one step towards that.
+// poll reads the log up to its newest checkpoint, or at most leavesAtOnce leaves.
 func (w *follower) poll(ctx context.Context) *Error {
 	home, err := w.trust.Registry(ctx, w.country)
 	if err != nil {
@@ -120,7 +122,8 @@ func (w *follower) poll(ctx context.Context) *Error {
 		return err
 	})
 
-	// A silence only lets the last poll grow old. Any other failure ends the extensions at once.
+	// If no node responded, cached answers stay extended up to the last complete poll. Any other failure stops all
+	// extensions at once.
 	next := *last
 	if failure != nil {
 		next.doubt = next.doubt || answered.Load()
@@ -144,8 +147,8 @@ func (w *follower) poll(ctx context.Context) *Error {
 	return nil
 }
 
-// continuesAt reports whether the table can go on to a checkpoint. It cannot after a restore, a change of trust, or a gap that it
-// could not hold.
+// continuesAt reports whether the table can be extended to checkpoint c. It cannot after a restore, after a change of
+// trusted keys, or if the gap exceeds the table's capacity.
 func (f *followed) continuesAt(c proof.Checkpoint, b basis) bool {
 	return f.head.Origin == c.Origin && f.home.basis() == b && c.Size-f.end.Size() <= followedLeaves
 }
@@ -162,7 +165,7 @@ func (w *follower) add(table *follow.Table, leaves follow.Range) {
 	}
 }
 
-// want asks for the leaves from this position on.
+// want requests a backfill of the leaves from this position onwards.
 func (w *follower) want(position int64) {
 	for {
 		wanted := w.wanted.Load()
@@ -175,8 +178,8 @@ func (w *follower) want(position int64) {
 	}
 }
 
-// backfill reads one step of the leaves before the table, if a lookup has wanted them. So the answers on disk are of use again soon
-// after a restart, and a resolver without such answers reads no old leaves.
+// backfill reads one batch of the leaves before the table's start, if a lookup has requested them. This makes answers
+// on disk usable again soon after a restart. A resolver without such answers reads no old leaves.
 func (w *follower) backfill(ctx context.Context) error {
 	state := w.state.Load()
 	wanted := w.wanted.Load()

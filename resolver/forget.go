@@ -8,14 +8,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Forget makes the next Resolve of id ask its country. It drops the cached answer, also one that says that
-// there is no such record, and a remembered failure of that record. A fetch that began before the call is
-// neither cached nor shared with later callers.
+// Forget makes the next Resolve of id query the registry. It drops the record's cached answer, including a cached
+// absence, and any cached failure. A fetch that began before the call is neither cached nor shared with later callers.
 //
-// Forget keeps what detects a rollback or fork of the log: proved numbers of entries, checkpoints and evidence. It also keeps
-// the passport's current country, and the backoff of an unreachable country (Options.Backoff).
-// Until the next successful fetch, the record has no stale fallback
-// (Options.MaxStale). Other processes on the same Cache may store an answer at any time.
+// Forget keeps the data that detects a rollback or fork of the log: proved entry counts, checkpoints and evidence. It
+// also keeps the passport's current country, and the backoff of an unreachable country (Options.Backoff). Until the
+// next successful fetch, the record has no stale fallback (Options.MaxStale). Other processes on the same Cache may
+// store an answer at any time.
 //
 // The error is an *Error of kind Invalid or CacheFailed.
 func (r *Resolver) Forget(id registry.ID) error {
@@ -23,8 +22,9 @@ func (r *Resolver) Forget(id registry.ID) error {
 		return errorf(Invalid, "%v", err)
 	}
 
-	// Answers are cached per country, and forget covers the countries that this process has contacted. An earlier process may
-	// have used the same Cache, so add the identifier's country and home, the passport's last known one.
+	// Answers are cached per country, and forget covers the countries that this process has contacted. An earlier
+	// process may have used the same Cache, so also pass the identifier's country and the passport's last known country
+	// (home).
 	home, err := r.home(id, nil)
 	evictErr := r.answers.forget(id, id.Country(), home)
 	return cmp.Or(evictErr, err)

@@ -7,16 +7,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// FormerEndpoint is an endpoint that was the first in its record. It is zero if there is none.
+// FormerEndpoint is an endpoint that used to be listed first in its record. The zero value means that there is none.
 type FormerEndpoint struct {
 	URL      string    `json:"url"`
 	Replaced wire.Time `json:"replaced"` // the registry time at which another endpoint became the first
 }
 
-// formerEndpoint derives Result.FormerEndpoint from a history. Operations that were undone do not count.
+// formerEndpoint derives Result.FormerEndpoint from a history. It ignores undone operations.
 //
-// An endpoint that gives way to one of another protocol has not moved. It may be somebody else's WebDAV server, in front of which
-// the provider has listed a gate, and that server could replay the assertions that it still receives.
+// An endpoint that is replaced by one with a different protocol does not count. It may be a third party's WebDAV server
+// that the provider has since put a gate in front of. That server could replay any assertions that it still receives.
 func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
 	var first registry.Endpoint
 	for _, o := range operations {

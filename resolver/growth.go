@@ -12,22 +12,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file proves that one checkpoint extends another, once for all lookups. Usually the consistency proof has come with a bundle.
-// Otherwise it is computed from tiles, in one round trip: for a node of an earlier release, for a witness's checkpoint, or when the
-// stored checkpoint has moved on during the request.
+// This file proves that one checkpoint extends another, and shares the proof among all lookups. Usually the consistency
+// proof arrives with a bundle. Otherwise it is computed from tiles, in one round trip. That happens if the node runs an
+// earlier release, if the checkpoint comes from a witness, or if the stored checkpoint changed during the request.
 
-// growthsKept is about a minute of a busy log's checkpoints.
+// growthsKept is the number of cached consistency proofs. It covers about a minute of a busy log's checkpoints.
 const growthsKept = 64
 
-// checkedLog remembers the latest checks of a country's log.
+// checkedLog caches recent verification results for a country's log.
 //
-// Its consistency proofs are facts about hashes, which hold whoever has sent them and whichever keys are trusted. So they are never
-// invalidated. They do not say which branch of a forked log counts: only the stored checkpoint does, and each fetch reads it.
+// A consistency proof depends only on hashes, not on its sender or on the trusted keys, so it is never invalidated. The
+// proofs do not say which branch of a forked log is accepted. Only the stored checkpoint decides that, and each fetch
+// reads it.
 type checkedLog struct {
 	mu      sync.Mutex
 	growths []wire.Growth // oldest first
 
-	// The latest seal. Its verifier checks the signatures of the log and the witnesses only once.
+	// These fields cache the verifier of the latest seal, so that the log's and witnesses' signatures are checked only
+	// once.
 	sealed   proof.Sealed
 	signers  *proof.Trust
 	verifier *proof.Verifier
@@ -70,7 +72,7 @@ func (c *checkedLog) add(g wire.Growth) {
 	c.growths = append(c.growths, g)
 }
 
-// prefix returns the remembered proof of how a log begins at a size.
+// prefix returns the cached consistency proof from the given size to a tree head.
 func (c *checkedLog) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,8 +101,8 @@ func (c *checkedLog) extends(large, small treeHead) bool {
 	return slices.Contains(reached, large)
 }
 
-// compareCheckpoints is audit.Compare with the remembered proofs, and else with the node's tiles. It changes nothing in l, so one
-// lookup may call it from several goroutines.
+// compareCheckpoints is like audit.Compare, but uses cached proofs first, and fetches the node's tiles only if needed.
+// It does not modify l, so one lookup may call it from several goroutines.
 func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Checkpoint) error {
 	if small.Size > large.Size {
 		small, large = large, small
@@ -133,7 +135,8 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 // tileWidth is the number of hashes or leaves in a full tile.
 const tileWidth = 256
 
-// withTiles calls compute with the tiles of a checkpoint, and fetches all that it reads in one round trip.
+// withTiles fetches all the tiles that compute needs in one round trip, and then calls compute with them. It finds the
+// tiles by first running compute on blank tiles.
 func withTiles[T any](ctx context.Context, l *lookup, of proof.Checkpoint, compute func(merkle.Tiles) (T, error)) (none T, _ error) {
 	tiles, err := l.node.FetchTiles(ctx, of, func(blank merkle.Tiles) { _, _ = compute(blank) })
 	if err != nil {

@@ -17,7 +17,7 @@ type historyCache struct {
 
 type cachedHistory struct {
 	*proof.Subject              // its method From returns the number of entries
-	epoch          uint64       // of the log that proved it; rises when the registry is restored from a backup
+	epoch          uint64       // restore epoch of the log that proved the history
 	signers        *proof.Trust // the keys that it was verified with
 }
 

@@ -28,12 +28,12 @@ import (
 // and verifies them against the trust file and against everything that was proved before.
 type lookup struct {
 	country registry.Country
-	url     string // of the node; it may contain a password
+	url     string // the node's URL; it may contain a password
 	link    link
 
 	signers    *proof.Trust
 	zone       *Zone // the root zone, which lists each country's keys; may be nil
-	trustsFile bool  // the signers are those of a trust file
+	trustsFile bool  // signers come from a trust file, not from the root zone
 	followed   bool  // the country is in Options.Follow
 
 	// These are shared with other lookups.
@@ -44,7 +44,7 @@ type lookup struct {
 
 	cache       countryStore
 	node        *client.Client
-	consistency wire.Consistency // of the reads at the node
+	consistency wire.Consistency // the read consistency requested from the node
 	restarted   string           // name of the log that a restore has replaced, if any
 	found       nodeResult
 
@@ -61,8 +61,8 @@ type lookup struct {
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
 	prefetchedGroup  *group        // the group of that bundle
 
-	freeSlot  func()        // gives up its place among the country's running fetches; set by askGuarded
-	zoneCheck *sharedStep   // runs beside the first request: see beginZoneCheck
+	freeSlot  func()        // releases this fetch's concurrency slot; set by askGuarded
+	zoneCheck *sharedStep   // runs in parallel with the first request: see beginZoneCheck
 	refused   *proof.Bundle // the last bundle that has failed verification
 }
 
@@ -75,13 +75,13 @@ func (l *lookup) reset(how wire.Consistency) (err error) {
 	return err
 }
 
-// caughtUp reports whether the node must catch up with its cluster before it answers.
+// caughtUp reports whether this attempt uses linearizable reads, for which the node first catches up with its cluster.
 func (l *lookup) caughtUp() bool { return l.consistency == wire.Linearizable }
 
 // errBehind means that an answer is valid, but older than one that was proved before.
 var errBehind = fmt.Errorf("the registry's answer is older than one that was proved before: %w", proof.ErrStale)
 
-// errArrived means that a country's log contains the passport. If a node has denied that, the node lags.
+// errArrived means that a country's log contains the passport. A node that reported otherwise is lagging.
 var errArrived = fmt.Errorf("a node denied having the passport, but its country's log contains it: %w", errBehind)
 
 // Named values for boolean arguments.
@@ -97,7 +97,7 @@ func isOrganisation(record *proof.Subject) bool { return record.Standing() != ""
 // with the error.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	l.beginZoneCheck()
-	if l.link.isRateLimited() { // no bundle is of use without that check, so none may take the quota from it
+	if l.link.isRateLimited() { // every bundle needs the zone check, so let the check use the limited quota first
 		if err := l.awaitZoneCheck(ctx); err != nil {
 			return nil, err
 		}
@@ -110,7 +110,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	}
 
 	b, a, err := l.prove(ctx, id, "")
-	if errors.Is(err, registry.Misdirected) && id.Country() != l.country { // the node denies that it moved here: demand proof
+	if errors.Is(err, registry.Misdirected) && id.Country() != l.country { // the node claims that the passport never moved here, so request a proof
 		return l.proveAbsent(ctx, id)
 	}
 	if err == nil {
@@ -148,7 +148,7 @@ func (l *lookup) proveAbsent(ctx context.Context, id registry.ID) (*answer, erro
 	if err != nil {
 		return nil, err
 	}
-	if known.Count > 0 { // within one log, verify has refused that
+	if known.Count > 0 { // a restore has lost the record; verify would have rejected a rollback within one log
 		return nil, lostError(id, repair.Mark{Opening: known.Opening}.Check(a.Record(id)))
 	}
 	return l.answerOf(id, nil, a, ""), nil
@@ -214,7 +214,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	}
 	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
 	if mayBeUndone(l.history(record), l.options.Now()) {
-		q.From = 0 // a node proves the policy only together with entries, and the recovery window may have grown
+		q.From = 0 // fetch all entries: the recovery window may have grown, and a node sends the policy only with entries
 	}
 
 	if b := l.takePrefetched(id, q); b != nil {
@@ -237,9 +237,10 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	return b, a, err
 }
 
-// mayBeUndone reports whether any policy could still let a stronger key undo an operation of a record. record may be nil.
+// mayBeUndone reports whether a higher-ranked key could still undo one of the record's operations, under the longest
+// recovery window that a policy can set. record may be nil.
 func mayBeUndone(record *proof.Subject, now time.Time) bool {
-	const longestWindow = 30 * 24 * time.Hour // that a policy may have
+	const longestWindow = 30 * 24 * time.Hour // the maximum that a policy may set
 	if record == nil || record.History() == nil {
 		return false
 	}
@@ -250,7 +251,7 @@ func mayBeUndone(record *proof.Subject, now time.Time) bool {
 // verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.
 func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	a, err := l.verify(ctx, b)
-	if err != nil && !isLost(err) { // a lost provider is cached too, or each of its customers' lookups would fetch it
+	if err != nil && !isLost(err) { // cache a rolled-back provider too, or every customer's lookup would fetch it again
 		return nil, err
 	}
 	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
@@ -270,7 +271,7 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	}
 
 	a, err := l.verify(ctx, b)
-	if err == nil && len(l.lost) > 0 { // a provider may be repaired
+	if err == nil && len(l.lost) > 0 { // a provider's history may show that its lost change was signed again
 		a, err = l.withProviders(ctx, b, a)
 	}
 	if err == nil {

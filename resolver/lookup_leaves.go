@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file reads a log's leaves at one node, for a follower. Its functions put their results into lookup.found.
+// This file reads a log's leaves from one node, for a follower. The results are stored in lookup.found.
 
-// readNewLeaves proves the node's checkpoint, and reads the leaves after those of last, at most leavesAtOnce.
+// readNewLeaves verifies the node's checkpoint, and reads up to leavesAtOnce leaves after the end of last.
 func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b basis) error {
-	known := l.cache.knownSize() // another node may have shown more than the last poll
+	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
 	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the smallest bundle
 	if err != nil {
@@ -43,7 +43,8 @@ func (l *lookup) readLeavesAt(ctx context.Context, under proof.Checkpoint, from,
 	return l.readLeaves(ctx, under, start, to)
 }
 
-// readLeaves is readLeavesAt for a caller that has the log before the leaves. Up to the checkpoint's end, it takes one round trip.
+// readLeaves is like readLeavesAt, but takes the state of the log before the first leaf. It needs only one round trip
+// if it reads up to the end of the checkpoint.
 func (l *lookup) readLeaves(ctx context.Context, under proof.Checkpoint, start merkle.Log, to int64) error {
 	end, err := withTiles(ctx, l, under, func(tiles merkle.Tiles) (proof.Prefix, error) { return under.Prefix(to, tiles) })
 	if err != nil {

@@ -17,14 +17,15 @@ import (
 // providersAtOnce is how many histories one lookup fetches at a time. A passport can name 64 providers.
 const providersAtOnce = 4
 
-// withProviders proves the providers that a lacks, and verifies b again. If that fails, it returns a with the error.
+// withProviders fetches the provider histories that a lacks, and verifies b again. On failure it returns a together
+// with the error.
 func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
 	providers := l.unproved(a)
 	if len(providers) == 0 {
 		return a, nil
 	}
 
-	l.link.reached() // callers that wait for the breaker's probe need not wait for its providers too
+	l.link.reached() // close the breaker now, so that callers waiting for the probe do not also wait for its providers
 	for some := range slices.Chunk(providers, providersAtOnce) {
 		if err := l.proveProviders(ctx, a, some); err != nil {
 			return a, err
@@ -48,14 +49,15 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 		steps = append(steps, l.shareProvider(provider))
 	}
 
-	// The customers of one slow provider must not take all of the country's slots, just to wait for the same download.
+	// If this lookup only waits for other lookups' downloads, release its slot. Otherwise the customers of one slow
+	// provider could occupy all of the country's slots.
 	if !slices.ContainsFunc(steps, func(step *sharedStep) bool { return step.started }) {
 		l.freeSlot()
 	}
 
 	for i, provider := range providers {
 		key := a.Record(provider).Key
-		delete(l.lost, key) // its history decides
+		delete(l.lost, key) // the provider's full history will show whether anything is lost
 		done, err := l.await(ctx, steps[i])
 		if done != nil && done.epoch == l.epoch {
 			l.histories[key] = done.histories[key]
@@ -70,7 +72,8 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 	return nil
 }
 
-// shareProvider proves a provider's history once for all its customers that are being looked up. That history can have megabytes.
+// shareProvider fetches and verifies a provider's history once for all concurrent lookups of its customers. The history
+// can be several megabytes.
 func (l *lookup) shareProvider(provider registry.ID) *sharedStep {
 	return l.share("provider "+string(provider), func(ctx context.Context, l *lookup) error {
 		b, a, err := l.prove(ctx, provider, "")

@@ -12,11 +12,12 @@ import (
 // sharedStep is work that concurrent lookups have in common, such as the proof of a provider.
 type sharedStep struct {
 	flight  *flight.Flight[*lookup]
-	started bool // by this lookup; otherwise it has joined another's
+	started bool // this lookup started the step instead of joining it
 }
 
-// share runs a shared step, or joins it if it is running. The step gets a lookup of its own, which is the flight's value. Only
-// lookups at the same node share a step, so that one node's failure fails no lookup at another.
+// share starts a shared step, or joins it if it is already running. The step runs with its own lookup, which becomes
+// the flight's result. Only lookups at the same node share a step, so that one node's failure does not affect lookups
+// at other nodes.
 func (l *lookup) share(step string, work nodeRequest) *sharedStep {
 	how := l.consistency
 	own := l.sibling()
@@ -30,7 +31,7 @@ func (l *lookup) share(step string, work nodeRequest) *sharedStep {
 			return nil, err
 		}
 		err = work(ctx, own)
-		err = own.cache.saveEvidence(err, own.signers) // nobody may be waiting any more
+		err = own.cache.saveEvidence(err, own.signers) // save it here, since all callers may have given up
 		return own, own.flushCounts(err)
 	})
 
@@ -50,7 +51,7 @@ func (l *lookup) sibling() *lookup {
 	}
 }
 
-// runShared is share for a caller that needs only the step's error. It changes nothing in l.
+// runShared runs a shared step, waits for it, and returns its error. It does not modify l.
 func (l *lookup) runShared(ctx context.Context, step string, work nodeRequest) error {
 	_, err := l.share(step, work).flight.Wait(ctx)
 	return waitError(l.country, err)

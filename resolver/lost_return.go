@@ -8,11 +8,13 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// A restore can lose a passport's stay abroad together with its return. The countries abroad then point to a history that
-// lacks them, and that can never get them back. The holder repairs that like any lost change, by signing her record again.
-// So the history is judged by the mark of what was proved abroad (marks.go), and not by its chain.
+// A restore can lose both a passport's move abroad and its return. The other countries then point to a history that
+// lacks the stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change,
+// by signing the record again. The restored history is therefore checked against the mark of what was proved abroad
+// (marks.go), instead of against the hash chain.
 
-// checkMoves checks that a's history continues those of the donors, or has the repair of the stays that a restore has lost.
+// checkMoves checks that a's history continues the source registries' histories. If a restore has lost stays abroad, it
+// checks that the holder has signed the record again.
 func (r *Resolver) checkMoves(ctx context.Context, a *answer, donors []*answer, q Query) error {
 	var histories []rollback.History
 	for _, d := range donors {
@@ -40,8 +42,8 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, donors []*answer, 
 	return err
 }
 
-// markAbroad returns, as a Query.Since for a's country, the last history that was proved in one of the donors. It returns nil
-// if there is none.
+// markAbroad returns the last mark that was stored for one of the source registries, encoded as a Query.Since for a's
+// country. It returns nil if there is no such mark.
 func (r *Resolver) markAbroad(a *answer, donors []*answer) (since []byte, _ error) {
 	k := merkle.RecordKey(string(a.ID))
 	for _, d := range slices.Backward(donors) {

@@ -13,14 +13,15 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file refuses a record whose proved change a restore has lost, until the right party has signed it again. Package repair
-// has the rule. It needs a summary of the record, its mark, which is stored in Counts beside the record's count. The mark has
-// a value of its own, because earlier releases refuse a longer count.
+// This file rejects a record if a restore has lost a proved change to it, until the right party has signed the change
+// again. Package repair implements the rule. The rule needs a summary of the record, called its mark, which is stored
+// in Counts next to the record's count. The mark is a separate value, because earlier releases reject a count value
+// with extra bytes.
 //
-// A mark is written before its count, so a crash leaves no count without one.
+// A mark is written before its count, so a crash cannot leave a count without a mark.
 
-// Mark returns a summary of what this resolver has proved of the record of a result, for Query.Since. It has at most 200 bytes,
-// and may be stored. The error is an *Error of kind CacheFailed.
+// Mark returns a summary of what this resolver has proved about a result's record, for use as Query.Since. The summary
+// has at most 200 bytes, and may be stored. The error is an *Error of kind CacheFailed.
 func (r *Resolver) Mark(of *Result) ([]byte, error) {
 	country, _ := proof.SplitOrigin(of.Proof.Origin)
 	s := r.store.forCountry(country, nil)
@@ -37,7 +38,7 @@ func (r *Resolver) Mark(of *Result) ([]byte, error) {
 	return sinceOf(country, marks[len(marks)-1]), nil
 }
 
-// sinceOf returns the Query.Since that compares a record with a mark, if the record lives in this country.
+// sinceOf encodes a mark as a Query.Since. The mark applies only while the record is in the given country.
 func sinceOf(country registry.Country, mark repair.Mark) []byte {
 	return append([]byte(country+" "), mark.Bytes()...)
 }
@@ -59,7 +60,8 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 	return lostError(id, mark.Check(a.Record(id)))
 }
 
-// lostError returns nil if nothing is needed.
+// lostError returns the error for a record that lost a change in a restore. It returns nil if nothing needs to be
+// signed again.
 func lostError(id registry.ID, needs repair.Needs) error {
 	if needs.None() {
 		return nil
@@ -71,7 +73,7 @@ func lostError(id registry.ID, needs repair.Needs) error {
 
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
-// needs returns what a record of a later log than that of its count lacks.
+// needs returns what must be signed again for a record whose registry was restored after the count known was stored.
 func (s countryStore) needs(record *proof.Subject, known rollback.Count) (all repair.Needs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
@@ -84,7 +86,8 @@ func (s countryStore) needs(record *proof.Subject, known rollback.Count) (all re
 	return rollback.Unrepaired(record, marks, abroad), nil
 }
 
-// markAtHome returns a mark from the other country in which a passport was last proved to live. It is zero if there is none.
+// markAtHome returns the passport's mark from its last proved country, if that is not s.country. Otherwise it returns
+// the zero mark.
 func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ error) {
 	if record.History() == nil {
 		return none, nil
@@ -104,7 +107,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	return abroad, nil
 }
 
-// marks returns the stored mark of a record, if it has one, and then the mark of its count, if that is newer.
+// marks returns the record's stored mark, if any. It adds a mark derived from the count known, if that is newer.
 func (s countryStore) marks(k merkle.Key, known rollback.Count) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
@@ -128,8 +131,8 @@ func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, change
 		return s.raiseMark(key, mark)
 	}
 
-	// An unchanged record needs a write if an earlier release has proved it, or if a recovery window has ended. It resolves
-	// even if that write fails, as on a full disk.
+	// An unchanged record still needs a write if an earlier release proved it, or if a recovery window has ended.
+	// Ignore errors, so that the record resolves even when the disk is full.
 	if old, _ := s.Get(Counts, key); !bytes.Equal(old, mark.Bytes()) {
 		_ = s.raiseMark(key, mark)
 	}

@@ -8,9 +8,9 @@ import (
 	"sync"
 )
 
-// Memory is a Cache in memory. A passport with one strand takes about 950 bytes, of which 150 remain after its answer is
-// evicted. One that was ever changed takes 135 more, which remain too.
-// The garbage collector's headroom can double that, unless GOMEMLIMIT prevents it.
+// Memory is an in-memory Cache. A passport with one strand takes about 950 bytes, of which 150 remain after its answer
+// is evicted. A passport that has ever changed takes another 135 bytes, which also remain. The garbage collector's
+// headroom can double these figures, unless GOMEMLIMIT prevents it.
 type Memory struct {
 	seed maphash.Seed
 

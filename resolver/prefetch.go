@@ -15,23 +15,23 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a lookup
-// verifies a prefetched bundle like any other. A lookup waits for its bundle while the node is sending. If the node falls
-// silent or the request fails, the lookup fetches its bundle with a request of its own.
+// This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a
+// lookup verifies a prefetched bundle like any other. A lookup waits for its bundle while the node is sending. If the
+// node stalls or the request fails, the lookup fetches its bundle with a request of its own.
 //
-// It works like read-ahead in a file system. The identifiers of each country form a queue. A lookup that misses the cache
-// starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched bundle costs
-// credit. So groups start small, and grow only while the caller really consumes them.
+// It works like read-ahead in a file system. The identifiers of each country form a queue. A lookup that misses the
+// cache starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched
+// bundle costs credit. So groups start small, and grow only while the caller really consumes them.
 //
-// While lookups have to wait, several groups are under way. On a slow line they are fewer and smaller (transport.Pace), so that each
-// arrives long before Options.Timeout.
+// While lookups have to wait, several groups are in flight. On a slow link they are fewer and smaller (transport.Pace),
+// so that each arrives long before Options.Timeout.
 
 const (
-	groupsKept    = 3                // per country and batch: the next group, the current one, and one for slow lookups
+	groupsKept    = 3                // per country and batch: the next group, the current one, and the previous one for slow lookups
 	groupsAtOnce  = 18               // per country, over all batches; a group has at most wire.MaxPageBytes
 	groupsAhead   = groupsAtOnce / 2 // a batch gets more than groupsKept only while the country has fewer than this
 	groupMaxAge   = 10 * time.Second // for how long a bundle may be used after its arrival; Options.Refresh limits it too
-	groupPause    = time.Second      // backoff after a failed request; nodes of earlier releases lack the route
+	groupPause    = time.Second      // backoff after a failed request, for example to an older node without the bulk route
 	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
 )
 
@@ -69,7 +69,7 @@ type queue struct {
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
 	from, to int
-	pace     transport.Pace // of its queue when the request began
+	pace     transport.Pace // the queue's pace when the request began
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
@@ -77,9 +77,9 @@ type group struct {
 	done     chan struct{}   // closed once the fields below are set
 
 	arrived    time.Time
-	policyFrom uint64        // entries of the country's policy that we had, and that the response omits
+	policyFrom uint64        // the number of policy entries that were already cached, which the response omits
 	head       *proof.Bundle // the part that all bundles have in common: checkpoint and policy
-	shared     *sharedChecks // verifies head once for all of them
+	shared     *sharedChecks // verifies head once for all bundles of the group
 	parts      map[registry.ID]prefetched
 }
 
@@ -130,7 +130,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-ctx.Done():
 	}
 	if silence.Is(context.Cause(g.waiting)) && r.patience(home) >= silence.Patience {
-		// Otherwise the lookup would wait as long for that node again.
+		// Switch to the next node. Otherwise the lookup's own request would stall at the same node.
 		r.fetcher.transportOf(country).Skip(home.Nodes, slices.Index(home.Nodes, g.node))
 	}
 	if !g.isDone() {
@@ -152,7 +152,8 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	return p
 }
 
-// isStarting reports whether id is in a queue that has just begun: no group has been slow, and few lookups have missed the cache.
+// isStarting reports whether id's queue is in its start-up phase: no group has been slow, and few lookups have missed
+// the cache.
 func (r *prefetcher) isStarting(id registry.ID) bool {
 	at, listed := r.positions()[id]
 	if !listed {
@@ -189,13 +190,13 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 		next = max(next, g.to)
 	}
 
-	// The following group starts with whatever credit there is.
+	// If no group is ahead of this position, start one with the available credit.
 	if len(q.groups) == 0 || q.groups[len(q.groups)-1].from <= at.index {
 		r.startGroup(at, next, home, fresh)
 		return covering
 	}
 
-	// Further groups must be full, and start only if the line is slower than the caller.
+	// Further groups must be full, and start only if the link is slower than the caller.
 	hasToWait := covering != nil && !covering.isDone()
 	for hasToWait && q.credit >= q.pace.Size && !q.fillsLine() {
 		if !r.startGroup(at, q.groups[len(q.groups)-1].to, home, fresh) {
@@ -205,7 +206,8 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 	return covering
 }
 
-// fillsLine reports whether the line is slow, and has enough groups under way. Those at a silent node do not count.
+// fillsLine reports whether the link is slow and already has enough groups in flight. Groups at an unresponsive node do
+// not count.
 func (q *queue) fillsLine() bool {
 	underWay := 0
 	for _, g := range q.groups {
@@ -245,8 +247,8 @@ func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool
 	return true
 }
 
-// makeRoom finds a place for one more group. It drops the queue's oldest group if the lookups have passed it and its successor.
-// Otherwise it takes one of the places that all batches of the country share.
+// makeRoom reserves memory for one more group. It reuses the queue's oldest group if the lookups have passed both that
+// group and the next. Otherwise it takes a reservation from the limit that all batches for the country share.
 func (r *prefetcher) makeRoom(at position) bool {
 	q := at.queue
 	if len(q.groups) >= groupsKept && q.groups[1].to <= at.index {
@@ -261,7 +263,8 @@ func (r *prefetcher) makeRoom(at position) bool {
 	return r.fetcher.transportOf(q.country).Limits.TakeGroup(limit)
 }
 
-// patience returns how long lookups wait for a group while its node sends nothing. It leaves their callers the time for a second node.
+// patience returns the idle timeout for lookups that wait for a group. The timeout leaves time to retry on another
+// node.
 func (r *prefetcher) patience(home Registry) time.Duration {
 	if len(home.Nodes) > 1 || r.fetcher.options.Silence > 0 {
 		return min(r.fetcher.options.Timeout/4, silence.Patience)

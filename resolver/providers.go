@@ -55,8 +55,8 @@ func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Que
 	return nil
 }
 
-// rejoinLocalProviders computes the strands with providers in the passport's country anew. So one change of a provider costs one fetch,
-// and not one for each of its customers.
+// rejoinLocalProviders recomputes the endpoints of the strands whose providers are in the passport's country. A change
+// to a provider then costs one fetch in total, instead of one per customer.
 func (r *Resolver) rejoinLocalProviders(ctx context.Context, a *answer, q Query) error {
 	return r.resolveProvidersIn(ctx, a, a.Extensible.Local, q)
 }
@@ -103,7 +103,7 @@ type loggedAcceptance struct {
 	Strand    int             `json:"strand"` // index in Result.Strands
 	Statement string          `json:"statement"`
 	Logged    registry.Millis `json:"logged"`
-	Carried   bool            `json:"carried,omitzero"` // it came along when the passport moved here; Logged is then the arrival
+	Carried   bool            `json:"carried,omitzero"` // the statement came with the passport in a move; Logged is then the arrival time
 }
 
 func acceptanceOf(index int, s proof.Strand) loggedAcceptance {

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// link is all that verification sees of the transport.
+// link is the interface through which the verification code uses the transport.
 type link interface {
 	// client returns a client of the lookup's node. It opens no connection.
 	client(wire.Consistency) (*client.Client, error)
@@ -28,17 +28,18 @@ type link interface {
 	// isRateLimited reports whether the node's rate limit has just refused a request.
 	isRateLimited() bool
 
-	// reached reports that the country has sent a valid proof.
+	// reached tells the circuit breaker that the country has sent a valid proof.
 	reached()
 
-	// succeeded reports that the country has proved a record, which ends any backoff.
+	// succeeded tells the circuit breaker that a record was proved, which ends any backoff.
 	succeeded(registry.ID)
 }
 
-// maxResponse is more than package client accepts of any response that a resolver asks for.
+// maxResponse exceeds package client's size limit for every response that a resolver requests.
 const maxResponse = max(proof.MaxBundle, wire.MaxPageBytes) + 1
 
-// remote is the link to one node. It does not change once it is in use, so shared steps can use it after their lookups have ended.
+// remote implements link for one node. It is immutable once in use, so shared steps can keep using it after their
+// lookups have ended.
 type remote struct {
 	options  *Options
 	state    countryState
@@ -78,7 +79,7 @@ func (r *remote) senderOf(request *http.Request) http.RoundTripper {
 	switch {
 	case strings.HasSuffix(request.URL.Path, wire.PathBundles):
 		sender.Kind = transport.Bulk
-		return withKnownSize{r.cache, sender} // if a rate limit refuses it, each lookup asks for its own bundle
+		return withKnownSize{r.cache, sender} // no retry after a 429: each lookup then fetches its own bundle
 	case asksToWait(request):
 		sender.Kind = transport.Waiting
 		if sender.Silence > 0 {
@@ -88,8 +89,9 @@ func (r *remote) senderOf(request *http.Request) http.RoundTripper {
 	return transport.WithinQuota{Node: sender.Node, Next: withKnownSize{r.cache, sender}}
 }
 
-// withKnownSize asks for a bundle together with the consistency proof from the stored checkpoint. A retry must name the checkpoint
-// that is stored by then, or its proof would cost further requests.
+// withKnownSize adds the stored checkpoint's size to bundle requests, so that the response includes a consistency proof
+// from that checkpoint. It reads the size again for each retry, because a proof from an outdated size would cost
+// further requests.
 type withKnownSize struct {
 	cache countryStore
 	next  http.RoundTripper
@@ -128,7 +130,8 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 
 	sender := r.senderOf(request)
 	if r.compress {
-		// A decoder returns whole blocks. Below the timeout, as in net/http, it would make a slow answer look like silence.
+		// Decompress above the idle timeout. A decoder returns only whole blocks, so decompressing below it, as
+		// net/http does, would make a slow response look like a stall.
 		sender = gzhttp.Transport(sender, gzhttp.TransportEnableZstd(false))
 		request = request.Clone(request.Context())
 		request.Header.Del("Accept-Encoding")

@@ -24,44 +24,45 @@ type Options struct {
 	// An idle registry seals once a minute, so with a MaxAge below a minute, calls often fail with Stale.
 	MaxAge time.Duration
 
-	// Refresh is how long an answer is used without asking again. Default 1 minute. If it is negative, no
-	// answer is cached; checkpoints and counts still are. An absence is used for at most 2 s.
+	// Refresh is the TTL of cached answers. Default: 1 minute. If it is negative, no answers are cached, but
+	// checkpoints and counts still are. A proof of absence is cached for at most 2 s.
 	Refresh time.Duration
 
-	// Follow names countries whose logs the resolver reads every 2 s, until Close. A cached answer of such a country is dropped
-	// as soon as the log shows a change of anything that it depends on, and is otherwise used for up to a day. Its Proof is then that
-	// of the newest checkpoint up to which all leaves are verified. Whenever the log cannot tell, Refresh applies as usual.
-	// Each country takes up to 80 MB of memory. See Resolver.FollowLag.
+	// Follow lists the countries whose logs the resolver polls every 2 s, until Close. A cached answer from such a
+	// country is dropped as soon as the log shows a change to anything that it depends on. Otherwise it is used for up
+	// to a day, and its Proof names the newest checkpoint whose leaves are all verified. If the log cannot show whether
+	// an answer is current, Refresh applies as usual. Each country takes up to 80 MB of memory. See Resolver.FollowLag.
 	Follow []registry.Country
 
-	// MaxStale is the greatest age of a result during an outage of its country: while asking it fails with
-	// Unreachable or Stale. Such a result has Proof.Stale set.
-	// Default and at least: MaxAge. At most: LongestStale.
+	// MaxStale is the maximum age of a result during an outage, that is, while requests to its country fail with
+	// Unreachable or Stale. Such a result has Proof.Stale set. The default and minimum is MaxAge. The maximum is
+	// LongestStale.
 	MaxStale time.Duration
 
-	// Backoff enables a circuit breaker, for servers. A failure is then returned again without a request, for 1 s at first
-	// and up to 20 s as it lasts. After three unreachable records in a row, that applies to the whole country.
-	// Its cached answers are then returned at once, as stale, while a fetch in the background finds out whether it is back.
-	// Callers without a cached answer wait for that probe. Under steady traffic, single lookups wait only 1.25 s for a silent one.
+	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without
+	// a new request, for 1 s at first and for up to 20 s if the failure persists. After three records in a row are
+	// unreachable, the backoff applies to the whole country. Its cached answers are then returned at once, marked as
+	// stale, while a background fetch probes the country. Callers without a cached answer wait for that probe. Under
+	// steady traffic, single lookups wait only 1.25 s if the probe gets no response.
 	Backoff bool
 
-	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
-	// nil, and must not block. Of the polls of a followed log, it gets only the failures and the first success after them.
+	// OnFetch is called after each fetch from a country. failure is nil if the answer was proved. For a followed log,
+	// OnFetch is called only for failed polls and for the first successful poll after them. It must not block. It may
+	// be nil.
 	OnFetch func(country registry.Country, failure *Error)
 
-	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s. After 2 s the
-	// next node is asked too, unless all nodes are slow, and the first proved answer counts.
+	// Timeout limits the time that one Resolve spends on one node, across all requests. Default: 10 s. After 2 s the
+	// next node is queried in parallel, unless all nodes are slow. The first proved answer wins.
 	Timeout time.Duration
 
-	// Silence is how long a node may send nothing while a request waits. The answers to other requests count too. With it,
-	// Timeout can be generous: a node that is down fails early, and one that is only far away or behind a slow line does not.
-	// A request that asks the node to wait gets 10 s more.
-	// Default: only Timeout applies.
+	// Silence is an idle timeout: how long a node may send nothing while a request waits. Data for other requests also
+	// resets it. It allows a generous Timeout, because a node that is down fails early, but a distant node or a slow
+	// link does not. A request that asks the node to wait gets 10 s more. By default, only Timeout applies.
 	Silence time.Duration
 
-	// Transport makes the requests to nodes and witnesses. The default has the settings of client.NewTransport, and opens
-	// several connections to a distant node under load. A transport of your own is used as it is: with HTTP/2 it has one
-	// connection, which carries little on a line that loses packets.
+	// Transport sends the requests to nodes and witnesses. The default has the settings of client.NewTransport, and
+	// opens several connections to a distant node under load. A custom transport is used unchanged. With HTTP/2 it has
+	// a single connection, which has low throughput on a link with packet loss.
 	Transport http.RoundTripper
 
 	// Now is the clock. Only its wall time counts, so results also age while the machine is suspended. Default: time.Now.
@@ -128,10 +129,10 @@ func (r *Resolver) Close() {
 	(&http.Client{Transport: r.options.Transport}).CloseIdleConnections()
 }
 
-// Resolve returns an active passport or organisation. It tries the nodes in turn, until an answer verifies or the log is
-// proved dishonest. The error is an *Error. If nodes fail in different ways, Unverifiable takes precedence over Stale, and
-// Stale over Unreachable. When ctx ends, the kind is Unreachable. The fetch then goes on within Options.Timeout, so that
-// a retry finds its work done.
+// Resolve returns an active passport or organisation. It tries the nodes in turn, until an answer verifies or the log
+// is proved dishonest. The error is an *Error. If nodes fail in different ways, Unverifiable takes precedence over
+// Stale, and Stale over Unreachable. When ctx ends, the kind is Unreachable. The fetch then continues within
+// Options.Timeout, so that a retry finds its work done.
 func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 	return r.Find(ctx, did, Query{})
 }

@@ -17,40 +17,42 @@ import (
 // passport's record lists strands, which are its pointers to vaults. An organisation's record lists endpoints, and the uses of
 // data that it wants to be accredited for.
 
-// Result is a verified record. It contains no unproved claim of a node. Its JSON form is that of
-// GET /v1/records/{did}, without the members "position" and "since", and with "proof". The caller may modify it.
+// Result is a verified record. It contains no unproved claim by a node. Its JSON form matches GET /v1/records/{did},
+// without the fields "position" and "since", and with the field "proof". The caller may modify it.
 type Result struct {
 	ID      registry.ID         `json:"id,omitzero"`
 	Kind    registry.RecordKind `json:"kind,omitzero"`
 	Status  registry.Status     `json:"status,omitzero"`
 	To      registry.Country    `json:"to,omitzero"`   // where a passport has moved, or is about to move
 	Head    registry.OpID       `json:"head,omitzero"` // the newest operation
-	Seq     uint64              `json:"seq"`           // of the head
+	Seq     uint64              `json:"seq"`           // the head's sequence number
 	Created wire.Time           `json:"created,omitzero"`
 	Updated wire.Time           `json:"updated,omitzero"`
 	FinalAt wire.Time           `json:"finalAt,omitzero"` // until then, a higher-ranked key of the record can undo the head
 
 	Record       jsontext.Value `json:"record,omitzero"`       // as signed; Keys and Endpoints read it
-	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public ones that the node has shown
-	Organisation *wire.Standing `json:"organisation,omitzero"` // look at its Status: it may be suspended
+	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public strands that the node returned
+	Organisation *wire.Standing `json:"organisation,omitzero"` // check its Status, since the organisation may be suspended
 
-	// AccreditedUses are the uses of an organisation that its accreditation covers now, also if Version is set.
-	// Only an active organisation has any. A stale result may lack them, if an earlier release has cached it.
+	// AccreditedUses lists the uses of data that an organisation is currently accredited for, even if Version is set.
+	// It is empty unless the organisation is active. It may also be missing from a stale result that an earlier release
+	// cached.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
 	// Keyring has all current and former keys of an organisation, also if Version is set. Its method At returns the keys
 	// that were valid at a given time.
 	Keyring registry.Keyring `json:"keyring,omitempty"`
 
-	// LastEndpoints are those of a deactivated organisation. The customers of a provider need them to leave.
+	// LastEndpoints lists the last endpoints of a deactivated organisation. A provider's customers need them to move
+	// their data away.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 
-	// FormerEndpoint is the previous first endpoint of an organisation, if one of the same protocol has replaced it, and the
-	// record has listed it ever since. Clients with a cached record still go there, so a gate serves it for a while.
+	// FormerEndpoint is an organisation's previous primary endpoint. It is set if an endpoint with the same protocol
+	// has replaced it, and the record still lists it without interruption. Clients with a cached record still use it,
+	// so a gate keeps serving it for a while.
 	FormerEndpoint FormerEndpoint `json:"formerEndpoint,omitzero"`
 
-	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as of
-	// that version.
+	// Version is set if the Query selected an earlier version. Status, Record and Strands then describe that version.
 	Version *Version `json:"version,omitzero"`
 
 	Proof Proof `json:"proof"`
@@ -96,7 +98,7 @@ func (r *Result) keyring() registry.Keyring {
 // Endpoints returns the endpoints that the record of an organisation lists.
 func (r *Result) Endpoints() []registry.Endpoint { return r.content().Endpoints }
 
-// Content returns the record, parsed anew at each call. It is nil if there is none: the record is not active.
+// Content parses and returns the record on each call. It returns nil if the record is not active.
 func (r *Result) Content() *registry.Record {
 	record, _ := registry.ReplayRecord(r.Record) // it was parsed when it was verified
 	return record
@@ -108,7 +110,7 @@ type content struct {
 }
 
 func (r *Result) content() (c content) {
-	_ = wire.Decode(r.Record, &c) // it was parsed when it was verified; one that is gone is empty
+	_ = wire.Decode(r.Record, &c) // verification has already parsed it; a record that is gone yields the zero value
 	return c
 }
 

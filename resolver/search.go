@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file finds a passport whose chain of moves is broken (DESIGN 14). Normally each country that a passport has moved out
-// of points to the next. If one of them has left the federation, it can no longer be asked, and so all other countries are.
-// The country that has left is called the ex-member here.
+// This file finds a passport whose chain of moves is broken (DESIGN 14). Normally each country that a passport has
+// moved out of points to the next. If one of them has left the federation, it can no longer be queried, so the resolver
+// queries all other countries. The country that has left is called the ex-member here.
 
 const (
 	searchesAtOnce          = 16   // countries that one search asks at the same time
@@ -56,7 +56,8 @@ func (r *Resolver) search(ctx context.Context, id registry.ID, exMember registry
 	s.askAll(ctx, others)
 
 	switch {
-	// An answer that says "moved on" is the last word only if no country has failed: the passport may have arrived there.
+	// Accept a "moved" answer only if no country has failed, since the passport may have arrived in the country that
+	// failed.
 	case s.found() || s.best != nil && s.failure == nil:
 		return s.best.country, nil
 	case s.failure != nil:
@@ -115,7 +116,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.query.Miss != nil { // first, so that a caller beyond its own limit does not use up the budget of all
+		if s.query.Miss != nil { // check the caller's limit first, so that a caller over its limit does not use up the shared budget
 			if err := s.query.Miss(country); err != nil {
 				return err
 			}

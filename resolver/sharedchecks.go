@@ -11,8 +11,8 @@ import (
 // and policy. They share one sharedChecks, so each check runs once for the group.
 type sharedChecks struct {
 	*proof.Verifier
-	honest    memo[struct{}]    // there is no evidence of a fork of the log
-	restarted memo[string]      // the checkpoint fits all earlier ones; yields the log that a restore replaced, if any
+	honest    memo[struct{}]    // checks that there is no evidence of a fork
+	restarted memo[string]      // checks consistency with earlier checkpoints; yields the log that a restore replaced, if any
 	removed   memo[removedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 

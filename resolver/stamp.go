@@ -26,7 +26,7 @@ type Stamp struct {
 // slotVersion is the version that a Cache value had when it was read. Keys are hashed to slots, so values share versions.
 type slotVersion struct{ slot, version uint32 }
 
-// countryDependency records under which trust, and for how long, a country's cached answer is valid.
+// countryDependency records the trusted keys and the period for which a country's cached answer is valid.
 type countryDependency struct {
 	country   registry.Country
 	signers   *proof.Trust

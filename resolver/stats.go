@@ -15,7 +15,7 @@ const (
 // CountryStats describes a resolver's traffic to one country. The counts start at New.
 type CountryStats struct {
 	Copies   uint64 // hedged requests: copies of a stalled request, on another connection
-	Attempts uint64 // hedged lookups: attempts at a further URL, beside a slow one
+	Attempts uint64 // hedged lookups: parallel attempts at another URL while the first is slow
 	Breaker  BreakerState
 }
 

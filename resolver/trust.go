@@ -18,7 +18,8 @@ import (
 // Trust tells a resolver which nodes to ask, and which signatures to require. It must be safe for concurrent use.
 // [Pinned] returns one, and a federation.Follower is one.
 type Trust interface {
-	// Registry is called for every Resolve, so it must be fast. An *Error is passed on as it is.
+	// Registry returns a country's nodes and keys. It is called for every Resolve, so it must be fast. An *Error is
+	// returned to the caller unchanged.
 	Registry(ctx context.Context, country registry.Country) (Registry, error)
 }
 
@@ -31,13 +32,13 @@ type Registry struct {
 	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
 
 	demanded bool   // Signers come from a trust file that overrides the root zone: see Demanding
-	startAt  string // the node that one fetch asks first; if empty, the node that has answered last
+	startAt  string // the node that this fetch queries first; if empty, the preferred node
 
-	oneConnection bool // the requests of this fetch, also of its shared steps, open no further connection
-	inList        bool // this fetch is for a row of a list
+	oneConnection bool // this fetch and its shared steps must not open extra connections
+	inList        bool // this fetch belongs to a Batch
 }
 
-// basis identifies all that a registry's answers are verified against.
+// basis identifies the trusted keys and the root zone that a registry's answers are verified against.
 type basis struct {
 	signers proof.Bytes32
 	zone    registry.ZoneVersion // zero without a root zone

@@ -50,9 +50,9 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	}
 	work.Wait()
 
-	// Fail if a witness gave an error and none returned a checkpoint. There is one exception, because a witness need not
-	// publish checkpoints: some witness has answered without an error, and the trust file requires cosignatures, which then
-	// have to suffice.
+	// Fail if a witness returned an error and no witness returned a checkpoint. There is one exception, because
+	// witnesses need not publish checkpoints. If some witness responded without an error and the trust file requires
+	// cosignatures, the cosignatures are enough.
 	needsCosignatures := !l.signers.IsQuorum(nil) // the empty set of witnesses is no quorum
 	cosignaturesSuffice := slices.Contains(errs, nil) && needsCosignatures
 	noCheckpoint := cmp.Or(seen...).Size == 0
@@ -83,7 +83,8 @@ func (l *lookup) compareWithWitnesses(ctx context.Context, c proof.Checkpoint, a
 	return cmp.Or(errs...)
 }
 
-// askWitness returns the zero Checkpoint if the witness has none.
+// askWitness fetches and verifies a witness's latest checkpoint. It returns the zero Checkpoint if the witness has
+// none.
 func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
 	signed, err := l.link.witness(w.URL).Latest(ctx, origin)
 	if err != nil || signed == "" {

@@ -21,10 +21,10 @@ type Zone struct {
 	Stale   bool   // its timestamp has expired
 	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
-	// IsNewest is called when a node has used a key that our zone lacks, or has proved that it follows a newer zone; key then
-	// names that zone. The parameter have is our zone's version. IsNewest
-	// may refresh the zone. It returns true if it has done so since the key was first seen, and found no newer zone. Only then
-	// is the node's answer treated as Unverifiable. A nil IsNewest counts as true.
+	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone.
+	// The parameter key identifies that key or that zone, and have is this zone's version. IsNewest may refresh the
+	// zone. It returns true if a refresh since key was first seen has found no newer zone. Only then is the node's
+	// answer treated as Unverifiable. A nil IsNewest counts as true.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
@@ -95,8 +95,8 @@ func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
 	return l.proved.compareZones(l.country, l.zone)
 }
 
-// beginZoneCheck starts provePolicyAndZone at most once in DefaultRefresh, or each time while the zone versions conflict. The check
-// runs beside the lookup's own request, and verify waits for it.
+// beginZoneCheck starts provePolicyAndZone at most once per DefaultRefresh, or on every call while the zone versions
+// conflict. The check runs in parallel with the lookup's own request, and verify waits for it.
 func (l *lookup) beginZoneCheck() {
 	if l.zone == nil {
 		return
@@ -114,7 +114,7 @@ func (l *lookup) beginZoneCheck() {
 	})
 }
 
-// awaitZoneCheck returns the result of the check that beginZoneCheck has started, once.
+// awaitZoneCheck waits for the check that beginZoneCheck started, and returns its result. Later calls return nil.
 func (l *lookup) awaitZoneCheck(ctx context.Context) error {
 	if l.zoneCheck == nil {
 		return nil

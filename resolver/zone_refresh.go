@@ -32,9 +32,13 @@ func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
 	return failure
 }
 
-// signOfNewerZone returns what suggests that a newer zone would end an outage, or "". That is the version that the registry has
-// logged, the key of a restored registry's new log, or the unknown keys under a checkpoint that lacks its quorum: they may be
-// those of new witnesses.
+// signOfNewerZone returns a string that identifies evidence of a newer root
+// zone, or "" if the failure shows none. The evidence is one of:
+//
+//   - the newer zone version that the registry has logged;
+//   - the key of a restored registry's new log;
+//   - the keys that signed a checkpoint without a quorum, if some are unknown
+//     and so may belong to new witnesses.
 func (l *lookup) signOfNewerZone(failure error) string {
 	if errors.Is(failure, Stale) && errors.Is(l.proved.compareZones(l.country, l.zone), Stale) {
 		return l.proved.zone.Load().version.Text()
@@ -52,7 +56,7 @@ func (l *lookup) signOfNewerZone(failure error) string {
 
 	c, _ := l.refused.Checkpoint() // verify has parsed it
 	signatures := signaturesOf(c)
-	known := 1 // the log's own
+	known := 1 // the log's own signature
 	for _, w := range l.signers.Witnesses(c.Origin) {
 		if _, _, ok := w.Cosignature(c.Note); ok {
 			known++
@@ -86,7 +90,7 @@ func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 
 	l.zone.Behind()
 	if cause, ok := errors.AsType[*registry.Error](refusal); ok && inPolicy {
-		key = cause.Detail // it names the key
+		key = cause.Detail // the detail names the key
 		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
 		a, err := l.proveZone(ctx)
 		err = l.flushCounts(err) // stores what was proved
@@ -127,7 +131,7 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 // unknownKey returns the name and hash of the key that has signed the checkpoint in a tlog-proof. It returns "" if any
 // signature names a known key, because a newer zone cannot change whether that signature is valid.
 func unknownKey(log string, known *proof.Trust) (key string) {
-	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // without one there are no signatures
+	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // an unparsable checkpoint has no signatures
 
 	for _, s := range signaturesOf(c) {
 		name := keyName(s)
@@ -153,5 +157,5 @@ func signaturesOf(c proof.Checkpoint) []note.Signature {
 	return nil
 }
 
-// keyName returns the name and the hash with which the verifier key of a signature begins.
+// keyName returns the "name+hash+" prefix of the verifier key that made a signature.
 func keyName(s note.Signature) string { return fmt.Sprintf("%s+%08x+", s.Name, s.Hash) }

@@ -13,15 +13,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file keeps a grant usable over time. A grant is a holder's signed permission to use some of her strands, which are
-// folders in her vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a grant. When the
-// holder renews the grant or changes her vault, a new grant replaces it: its successor.
+// This file keeps a grant usable over time. A grant is a holder's signed permission to use some strands, which are
+// folders in the holder's vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a
+// grant. When the holder renews the grant or moves to another vault, a new grant replaces it. The new grant is called
+// its successor.
 
-// Access uses one grant, and then its successors. It gets tokens as it needs them, and each time checks that the
-// provider is still active. It is safe for concurrent use.
+// Access gives access to the data of one grant, and switches to the grant's successor when it is replaced. It fetches
+// tokens as needed, and each time checks that the provider is still active. It is safe for concurrent use.
 type Access struct {
 	company  *Company
-	renewing chan struct{} // lock held by the one caller that renews the token
+	renewing chan struct{} // lock, held while a caller renews the token
 	state    atomic.Pointer[state]
 	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
 }
@@ -31,7 +32,7 @@ type state struct {
 	*connection
 	paths map[string]string // current or former strand URL -> path in the current grant
 
-	suspect atomic.Bool // the gate's URL must be checked before the next request; no other field changes
+	suspect atomic.Bool // if set, check the gate's URL before the next request; the only mutable field
 }
 
 func newAccess(c *Company, conn *connection) *Access {
@@ -65,10 +66,9 @@ func (s *state) next(conn *connection) *state {
 // Grant returns the verified grant: the one with which the Access began, or its newest successor.
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
-// Locations returns the URLs of the granted strands that the gate allowed at the last token. There is at least one,
-// unless the grant only shows identity links (attestations) and gives no data. Each ends in "/".
-// After a change of vault the URLs change, and this Access maps the
-// old ones to the new ones.
+// Locations returns the URLs of the granted strands that the gate allowed when it issued the last token. Each URL ends
+// in "/". There is at least one, unless the grant contains only identity links (attestations). The URLs change when the
+// holder moves to another vault, and this Access then maps the old URLs to the new ones.
 func (a *Access) Locations() (locations []string) {
 	s := a.state.Load()
 	for _, path := range s.usable {
@@ -77,7 +77,8 @@ func (a *Access) Locations() (locations []string) {
 	return locations
 }
 
-// Classes returns the classes of data in the strand at one of the Locations. If the gate does not name them, they are the grant's.
+// Classes returns the data classes of the strand at one of the Locations. If the gate does not report them, it returns
+// the grant's classes.
 func (a *Access) Classes(location string) []string {
 	s := a.state.Load()
 	if classes := s.classes[s.paths[location]]; classes != nil {
@@ -111,7 +112,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		return s, nil
 	}
 
-	// Get a new token, for the grant or for its successor. The second s.grant says that its signature needs no new check.
+	// Get a new token for the grant or its successor. Passing s.grant twice marks it as already verified.
 	conn, err := a.company.follow(ctx, s.grant, s.grant)
 	if err != nil {
 		return nil, err

@@ -15,13 +15,13 @@ import (
 // This file is the HTTP client of an Access. It adds the grant's access token to requests for the granted strands, which are
 // folders in the holder's vault. The gate is the vault's server.
 
-// Client returns an HTTP client for the URLs below Locations. It refuses all others with grant.OutsideGrant, and
-// follows no redirect, so the token goes nowhere else. It has no time limit: give each request a context. The vault
-// chooses how long a file is, so limit what you read. The last read of a damaged file fails with vault.Damaged.
+// Client returns an HTTP client for the URLs below Locations. To keep the token from leaking, it rejects all other URLs
+// with grant.OutsideGrant, and follows no redirects. It has no timeout, so give each request a context. The vault
+// controls the size of a file, so limit what you read. If a file is corrupt, the final read fails with vault.Damaged.
 //
-// Once the grant allows nothing any more, requests fail with its reason, such as grant.Revoked. Other refusals are
-// answers, whose error vault.Refusal returns. An answer that is not the gate's, such as a proxy's 404 or page, fails with
-// vault.Unreachable.
+// Once the grant is no longer usable, requests fail with the reason, such as grant.Revoked. The gate's other rejections
+// are returned as HTTP responses, which vault.Refusal converts to errors. A response from anything but the gate, such
+// as a proxy's 404 or HTML page, fails with vault.Unreachable.
 func (a *Access) Client() *http.Client {
 	return &http.Client{
 		Transport:     transport{a},
@@ -32,8 +32,9 @@ func (a *Access) Client() *http.Client {
 // transport is the http.RoundTripper of Access.Client.
 type transport struct{ *Access }
 
-// RoundTrip sends r. If the gate rejects the token, RoundTrip renews it, which also discovers a grant that has replaced
-// this one. It then retries once, unless the body cannot be replayed or the same grant would be forbidden again.
+// RoundTrip sends r. If the gate rejects the token, RoundTrip renews the token, switching to the grant's successor if
+// there is one. It then retries once. It does not retry if the body cannot be replayed, or after a 403 if the grant is
+// unchanged.
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, err := t.current(r.Context(), nil)
 	if err != nil {
@@ -75,8 +76,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.send(next, r)
 }
 
-// readAtFormerURL reports whether r has failed because the gate has a new URL, and can be sent again. A write cannot, since it
-// may have been stored. The next request goes to the new URL in either case.
+// readAtFormerURL reports whether r is a read that failed because the gate has a new URL, and so can be retried. A
+// write is not retried, since it may have been stored. In both cases, the next request goes to the new URL.
 func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
 	noAnswer := err != nil && grant.ReasonOf(err) == ""
 	notFound := err == nil && answer.StatusCode == http.StatusNotFound
@@ -131,7 +132,7 @@ func (s *state) target(u *url.URL) (*url.URL, error) {
 			continue
 		}
 
-		// Validate the file name, and spell it as the vault stores it.
+		// Validate the file name, and normalise it to the form that the vault stores.
 		if name, _ := url.PathUnescape(rest); rest != "" {
 			if err := vault.CheckName(strings.TrimSuffix(name, "/")); err != nil {
 				return nil, err

@@ -17,22 +17,23 @@ import (
 // This file defines Company, and finds the gates that it talks to. A gate is the server in front of a provider's vaults. Its
 // address comes from the provider's proved record, and "discovery" fetches its metadata from there.
 
-// The reasons that this package gives beside those of packages grant and vault.
+// The error reasons that this package adds to those of packages grant and vault.
 const (
-	Denied         grant.Reason = "access-denied"   // the person said no
+	Denied         grant.Reason = "access-denied"   // the holder declined the request
 	WrongAnswer    grant.Reason = "wrong-answer"    // the wallet's answer, or its grant, does not match the request
 	FalseSuccessor grant.Reason = "false-successor" // a gate named an invalid grant as the replacement of another
 )
 
 // Options are the settings of a Company. The zero value of each field means its default.
 type Options struct {
-	// Transport reaches gates. Their providers choose the addresses, so the default is fetch.NewTransport(nil):
-	// public addresses and https alone. Set another to reach a private address, or to use a proxy. If the company
-	// and the provider are of test countries, http://localhost:PORT is reached in any case.
+	// Transport sends the requests to gates. Providers choose their gates' addresses, so the default is
+	// fetch.NewTransport(nil), which allows only https and public addresses. Set your own transport to reach a private
+	// address or to use a proxy. If both the company and the provider belong to test countries, http://localhost:PORT
+	// is always allowed.
 	Transport http.RoundTripper
 
-	// OnReplaced is called when an Access has verified a successor and goes on with it. Store the successor in place
-	// of the old grant, whose vault may close. It must not use that Access. It may be nil.
+	// OnReplaced is called when an Access has verified a successor and switches to it. Store the successor in place of
+	// the old grant, whose vault may close. The callback must not use that Access. It may be nil.
 	OnReplaced func(old, successor *grant.Grant)
 }
 
@@ -51,8 +52,7 @@ type Company struct {
 	rechecked sync.Map          // provider ID -> time.Time: see takeRecheck
 }
 
-// New returns a Company. by signs for the company, with a key that its record lists for the use "sign".
-// New does no I/O.
+// New returns a Company. The signer by needs a key that the company's record lists for the use "sign". New does no I/O.
 func New(by grant.Signer, r *resolver.Resolver, o Options) *Company {
 	if o.Transport == nil {
 		o.Transport = fetch.NewTransport(nil)
@@ -103,7 +103,8 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 	return record, err
 }
 
-// discover returns the gate in a provider's record, and the company's session there. life gives the TTL of a cached discovery.
+// discover returns the gate that a provider's record names, and the company's session at that gate. The function life
+// returns the TTL of the cached result.
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {
@@ -121,7 +122,8 @@ func (c *Company) discover(ctx context.Context, provider registry.ID, record *re
 	return d, nil
 }
 
-// transportTo allows localhost only if both parties are of test countries, which have user-assigned ISO codes.
+// transportTo returns the transport for a provider's gate. It allows localhost only if both the company and the
+// provider belong to test countries, which have user-assigned ISO codes.
 func (c *Company) transportTo(provider registry.ID) http.RoundTripper {
 	if c.by.ID.Country().UserAssigned() && provider.Country().UserAssigned() {
 		return c.local

@@ -25,17 +25,17 @@ import (
 const maxSuccessors = 32
 
 const (
-	maxTokenSeconds = 3600 // a token is used for at most this long, whatever the gate says
+	maxTokenSeconds = 3600 // upper limit on a token's lifetime, even if the gate reports a longer one
 
-	// maxClockLead is how far in the future a grant may be dated. A wallet adopts its gate's clock, if that is off by up
-	// to a day.
+	// maxClockLead is how far in the future a grant may be dated. A wallet uses its gate's time, which may be wrong by
+	// up to a day.
 	maxClockLead = 25 * time.Hour
 )
 
 // connection is a verified grant with one token for it. It is immutable.
 type connection struct {
 	grant   *grant.Grant
-	session *vault.Session // has the same token
+	session *vault.Session // uses the token below
 	token   *oauth2.Token
 	renew   time.Time // when to renew the token; earlier than the session would do it by itself
 	usable  []string  // the grant's paths that the gate allows now
@@ -43,8 +43,9 @@ type connection struct {
 	classes map[string][]string // path -> classes of data, if the gate reports them
 }
 
-// connect gets a token for the grant with this name, and verifies the grant. stored is that grant or a predecessor, with which
-// a gate that has lost the grant can report its end. verified is a grant whose signature was checked before. Both may be nil.
+// connect gets a token for the grant with this ID, and verifies the grant. stored is the company's copy of that grant
+// or of a predecessor. It lets a gate that has lost the grant report that the grant has ended. verified is a grant
+// whose signature was already checked. Both may be nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	var conn *connection
@@ -55,7 +56,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	return conn, err
 }
 
-// connectAt is connect at a known gate.
+// connectAt is like connect, for a gate that is already discovered.
 func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	session := gate.As(c.by, vault.ScopeOf(name))
@@ -98,7 +99,8 @@ func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider regi
 	return conn, nil
 }
 
-// reconnect is connect for a stored grant. If its provider is no longer active, it still asks that provider for a successor.
+// reconnect is like connect, for a stored grant. If its provider is no longer active, it still asks that provider for a
+// successor.
 func (c *Company) reconnect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	conn, err := c.connect(ctx, provider, name, stored, verified)
@@ -109,10 +111,11 @@ func (c *Company) reconnect(ctx context.Context, provider registry.ID, name gran
 	return conn, err
 }
 
-// replacedAt asks an inactive provider about a grant, and returns its error only if that is grant.Replaced. This needs no
-// trust in the provider: the holder has signed the successor, and the successor names the old grant.
+// replacedAt queries an inactive provider about a grant. It returns the provider's error if that is grant.Replaced, and
+// nil otherwise. The provider need not be trusted, because the holder signs the successor, and the successor names the
+// old grant.
 func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name grant.Name) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // such a gate is often dead
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // an inactive provider's gate is often down
 	defer cancel()
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	if p.Standing == registry.OrgPending { // its present record is not accredited, so its address is not contacted
@@ -128,11 +131,11 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	return nil
 }
 
-// errStillHonoured is the Cause of an expiry that this package has found, and that the gate has not confirmed.
+// errStillHonoured is the Cause of an Expired error that this package detected although the gate issued a token.
 var errStillHonoured = errors.New("the gate has issued a token")
 
-// inForce refuses a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the time from
-// the proof of the company's own record, or from the local clock if there is no fresh proof.
+// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the
+// time from the proof of the company's own record, or from the local clock if there is no fresh proof.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
 	self, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
@@ -162,7 +165,8 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 
 func (conn *connection) location(path string) string { return conn.session.Gate.Issuer + path + "/" }
 
-// verify returns the grant in a gate's answer, if its holder has given it to this company for this provider.
+// verify parses the grant that a gate returned, and checks that its holder signed it for this company and this
+// provider.
 func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.Name, text string) (*grant.Grant, error) {
 	g, err := grant.Parse(text)
 	switch {
@@ -198,8 +202,9 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 	})
 }
 
-// ResumeAt is Resume for a grant whose vault is gone, and so cannot name the successor. The holder has given the company the
-// successor's name and provider instead. The successor is verified as usual, and passed to Options.OnReplaced.
+// ResumeAt is like Resume, for a grant whose vault is gone and so cannot report the successor. The caller supplies the
+// successor's ID and provider, as received from the holder. The successor is verified as usual, and passed to
+// Options.OnReplaced.
 func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registry.ID, successor grant.Name) (*Access, error) {
 	if g.Aud == provider && g.Name == successor {
 		return c.Resume(ctx, g)
@@ -211,7 +216,7 @@ func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registr
 	return newAccess(c, conn), nil
 }
 
-// follow is connect for old, or for the grant that has replaced it.
+// follow connects to the grant old, or to its successor if old was replaced.
 func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*connection, error) {
 	conn, err := c.reconnect(ctx, old.Aud, old.Name, old, verified)
 	return c.followFrom(ctx, old, conn, err)
@@ -242,8 +247,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 	}
 }
 
-// successor connects to the grant that a gate has named as the replacement of last, and checks that it gives the same
-// permission as old. last is old or one of its successors.
+// successor connects to the grant that a gate has reported as the replacement of last, and checks that it gives the
+// same permission as old. last is the ID of old or of one of its successors.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))
 	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {

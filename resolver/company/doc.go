@@ -1,4 +1,4 @@
-// Package company asks people for permission, and uses what they grant (DESIGN 7). It brings no storage engine, Raft or
+// Package company requests grants from passport holders, and uses them (DESIGN 7). It brings no storage engine, Raft or
 // web server with it.
 //
 //	request, err := c.Request(ctx, ask, time.Hour)       // keep it in the session; redirect to request.Link(wallet)
@@ -10,7 +10,7 @@
 //
 // Neither the browser nor the vault is trusted. The vault's address comes from the proved record of an active provider.
 // A grant is accepted if a proved key of its passport has signed it, and it matches the request. When the holder
-// renews a grant or changes her vault, an Access goes on with the successor.
+// renews a grant or moves to another vault, an Access switches to the successor.
 //
 // A refusal is a *grant.Error. errors.Is finds its reason, such as grant.Revoked or Denied, and vault.Temporary says
 // whether to try again. Start reading at request.go.

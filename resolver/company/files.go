@@ -106,7 +106,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 type hashed struct {
 	body io.Reader
 
-	mu  sync.Mutex // a transport may still read the body after the response has arrived
+	mu  sync.Mutex // guards sum: a transport may still read the body after the response has arrived
 	sum hash.Hash
 }
 

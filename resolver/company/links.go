@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file verifies identity links. A link is a statement in which an attestor, an accredited organisation, vouches for an
-// identity of a passport's holder. A company can ask for links, and the holder then includes them in her grant.
+// This file verifies identity links. A link is a statement in which an attestor, an accredited organisation, confirms
+// an identity of a passport's holder. A company can request links, and the holder then includes them in the grant.
 
 // VerifyLinks checks that a grant contains the requested identity links (attestations), and that each is valid now: its
 // attestor is active and accredited, has signed it with a valid key, and has issued it for the grant's passport. g must come
@@ -49,8 +49,8 @@ func (c *Company) accepted(ctx context.Context, conn *connection, asked []grant.
 	return a, nil
 }
 
-// Link returns the link of this kind, as it was verified when the grant was accepted. It is nil if that kind was not
-// asked for, and after Resume: see VerifyLinks.
+// Link returns the identity link of this kind, which was verified when the grant was accepted. It returns nil if that
+// kind was not requested. After Resume it always returns nil, so use VerifyLinks.
 func (a *Access) Link(kind grant.LinkKind) *grant.Attestation {
 	if a.links == nil {
 		return nil

@@ -17,41 +17,42 @@ import (
 // News is one page of a provider's change feed for the company's grants.
 type News struct {
 	Receipts []Receipt    // oldest first, verified as by Company.Receipts
-	Changed  []grant.Name // grants with the action subscribe whose data has changed
+	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
 
-	// Origins covers this case: a holder moves to this provider, replaces her old grant with a new one here, and revokes the
-	// new one before the company has fetched it. A gate shows no revoked grant, so an Origin tells which old grant it had
-	// replaced. The holder has not signed that claim. Trust it only together with the receipt of the revocation, and only if
-	// the old vault no longer honours the old grant.
+	// Origins covers this case: a holder moves to this provider, replaces an old grant with a new one, and revokes the
+	// new grant before the company has fetched it. A gate does not return revoked grants, so an Origin says which old
+	// grant the revoked one replaced. The holder has not signed that claim. Trust it only together with the
+	// revocation's receipt, and only if the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
-	Next string // the cursor for what follows; store it together with what you have done about the page
-	More bool   // call again at once
+	Next string // cursor for the next page; store it atomically with the results of processing this page
+	More bool   // another page is available now
 
-	// Reset says that the gate has lost part of what was read before, as in a restore. The page then starts from the
-	// beginning, except with ChangesWithShortRewind. Check all grants at this provider again, and take those with subscribe as
-	// changed.
+	// Reset reports that the gate has lost entries that the caller has already read, for example in a restore. The feed
+	// then restarts from the beginning, except with ChangesWithShortRewind. Check all grants at this provider again,
+	// and treat every grant that allows "subscribe" as changed.
 	Reset bool
 
-	// Forged is not nil if the page had a line that no key of the provider has signed. Such lines are left out.
+	// Forged is non-nil if the page had a line that is not signed by any of the provider's keys. Such lines are
+	// omitted.
 	Forged error
 }
 
-// Changes returns the page after a cursor, which is "" at first. Call it when a vault.Notice comes, and every few
-// minutes in case one was lost. It costs one request apart from tokens, and does not count as an access. A gate without
-// vault.FeatureNews returns only receipts.
+// Changes returns the page of the change feed after a cursor. Pass "" for the first page. Call it when a vault.Notice
+// arrives, and every few minutes in case a notice was lost. It costs one request, apart from token requests, and does
+// not count as an access. A gate without vault.FeatureNews returns only receipts.
 //
-// A "granted" receipt may announce a grant that replaces one whose vault is gone. To find out, call Resume with a Grant that
-// has only the receipt's grant as Name and the provider as Aud. Then grant.Grant.Succeeds tells whether the verified grant
-// replaces a stored one.
+// A "granted" receipt may announce the successor of a grant whose vault is gone. To find out, call Resume with a Grant
+// in which only Name (the receipt's grant ID) and Aud (the provider) are set. grant.Grant.Succeeds then reports whether
+// the verified grant replaces a stored one.
 func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
 	const shortRewind = false
 	return c.changes(ctx, provider, after, shortRewind)
 }
 
-// ChangesWithShortRewind is Changes for a caller that keeps its receipts after a Reset. A gate with vault.FeatureRewind then
-// goes back only to the span that it may have lost, so a new revocation does not wait behind all old receipts. Some receipts,
-// or all, may still come again.
+// ChangesWithShortRewind is like Changes, for a caller that keeps its receipts after a Reset. A gate with
+// vault.FeatureRewind then repeats only the part of the feed that it may have lost, so a new revocation is not delayed
+// by all the old receipts. Some or all receipts may still be repeated.
 func (c *Company) ChangesWithShortRewind(ctx context.Context, provider registry.ID, after string) (News, error) {
 	const shortRewind = true
 	return c.changes(ctx, provider, after, shortRewind)
@@ -73,7 +74,7 @@ func (c *Company) changes(ctx context.Context, provider registry.ID, after strin
 			page, err = d.grantee.News(ctx, after)
 		}
 		if err != nil {
-			c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
+			c.gates.CompareAndDelete(provider, d) // the gate's clock or features may have changed
 		}
 		return err
 	})

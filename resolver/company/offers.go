@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file publishes offers, and verifies the grants that accept them. An offer is a signed request for data that is
-// addressed to nobody in particular: any holder may accept it in her wallet. A grant.Listing is its unsigned content.
+// This file publishes offers, and verifies the grants that accept them. An offer is a signed request for data that any
+// holder may accept in a wallet. A grant.Listing is an offer's unsigned content.
 
 // OfferEnded is the reason for a grant that accepts an offer which was withdrawn, or has expired.
 const OfferEnded grant.Reason = "offer-ended"
@@ -25,11 +25,10 @@ const (
 	offerAge   = 24 * time.Hour     // age at which Offers signs an offer again
 )
 
-// Offer signs an offer that anybody can accept. valid is its lifetime, at most grant.MaxOfferLife.
-// Serve its Text as a line
-// of grant.PathOffers, or let Publish do both.
+// Offer signs an offer that anybody can accept. valid is its lifetime, at most grant.MaxOfferLife. Serve its Text as
+// one line at grant.PathOffers, or use Publish, which signs and serves offers.
 //
-// Offer checks the offer as a wallet will, with the company's proved record. The errors are those of
+// Offer validates the offer against the company's proved record, as a wallet will. The errors are those of
 // grant.Listing.Sign and grant.Offer.Check.
 func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duration) (*grant.Offer, error) {
 	now := time.Now()
@@ -43,13 +42,14 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 	return o, nil
 }
 
-// AcceptOffer takes the query with which a browser has come to the redirect URI of one of these offers: provider and
-// grant. It fetches the grant from its vault, verifies it, and returns the offer that it accepts.
+// AcceptOffer handles a wallet's response to one of these offers. answer is the query string that the browser sent to
+// the offer's redirect URI, with the parameters provider and grant. It fetches the grant from its vault, verifies it,
+// and returns the offer that it accepts.
 //
-// Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor, since
-// an attacker can make a victim open the attacker's answer. Store it under its passport, Grant().Iss,
-// and show the browser no data that you
-// read with it. An answer can arrive twice, and a person can accept twice, so deduplicate rewards by passport and offer.
+// Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor,
+// since an attacker can make a victim open the attacker's answer. Store it under its passport, Grant().Iss, and show
+// the browser no data that you read with it. An answer can arrive twice, and a person can accept twice, so deduplicate
+// rewards by passport and offer.
 //
 // The reason is WrongAnswer, OfferEnded, or one that Resume gives. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
@@ -93,8 +93,8 @@ type Offers struct {
 	signed []*grant.Offer
 }
 
-// Publish signs offers for a week, and again each day. It does no I/O, so it checks only their form: Offer checks the
-// rest. The error's kind is Invalid or TooLarge.
+// Publish signs offers that are valid for a week, and re-signs them daily. It does no I/O, so it checks only their
+// syntax. Use Offer for a full check. The error's kind is Invalid or TooLarge.
 func (c *Company) Publish(listings ...grant.Listing) (*Offers, error) {
 	if len(listings) > grant.MaxOffers {
 		return nil, registry.Errorf(registry.TooLarge, "cannot publish %d offers: wallets read at most %d",
@@ -136,12 +136,12 @@ func (p *Offers) current() []*grant.Offer {
 	return all
 }
 
-// ServeHTTP answers with the offers, one on each line.
+// ServeHTTP writes the offers, one per line.
 func (p *Offers) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "max-age=60")
 	for _, o := range p.current() {
-		_, _ = io.WriteString(w, o.Text()+"\n") // an error means that the reader has gone
+		_, _ = io.WriteString(w, o.Text()+"\n") // an error means that the client has disconnected
 	}
 }
 

@@ -20,17 +20,18 @@ type Receipt struct {
 	*grant.Receipt
 	Cursor string // pass it to Receipts, to get the receipts that follow this one
 
-	// Fault is not nil if the receipt is void, or does not follow the one before it, as grant.Chains.Add says. Keep
-	// such a receipt: it is evidence against the provider.
+	// Fault is non-nil if the receipt is void, or if it breaks the hash chain (see grant.Chains.Add). Keep such a
+	// receipt: it is evidence against the provider.
 	Fault error
 
 	// Void means that the signing key was not valid at the receipt's time, as after a theft. Such a receipt proves nothing.
 	Void bool
 }
 
-// Receipts yields the receipts of all the company's grants at one provider, oldest first. So a company also learns of
-// revocations. after is a Cursor, or "" for all. A chain is checked from the first of its receipts that is yielded. An
-// error ends the sequence. A line that no key of the provider has signed is left out, and its error comes last.
+// Receipts yields the receipts of all the company's grants at one provider, oldest first. They include revocations.
+// after is a Cursor, or "" to start at the beginning. Each grant's hash chain is checked from its first yielded
+// receipt. An error ends the sequence. A line that is not signed by any of the provider's keys is skipped, and its
+// error is yielded last.
 func (c *Company) Receipts(ctx context.Context, provider registry.ID, after string) iter.Seq2[Receipt, error] {
 	return func(yield func(Receipt, error) bool) {
 		if err := c.receipts(ctx, provider, after, func(r Receipt) bool { return yield(r, nil) }); err != nil {
@@ -40,7 +41,7 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	var late error // after the first receipt, when a second attempt would yield receipts twice
+	var late error // an error after the first receipt; hidden from atGate, whose retry would yield duplicates
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
 		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {
@@ -83,7 +84,7 @@ type receiptList struct {
 	resumed  bool // the list begins after a cursor
 
 	keys      registry.Keyring
-	refetched map[string]bool // key IDs that failed even after keys was fetched anew; they cause no further fetch
+	refetched map[string]bool // key IDs that still failed after refetching the keyring; not refetched again
 	chains    grant.Chains    // the last valid receipt of each grant
 	void      grant.Chains    // the last void receipt of each grant
 }
@@ -93,7 +94,8 @@ func (c *Company) newReceiptList(provider registry.ID, resumed bool) *receiptLis
 		refetched: map[string]bool{}}
 }
 
-// check verifies a line. The error is WrongGate if no key that the provider ever had has signed it.
+// check verifies a receipt line. It fails with WrongGate if the line is not signed by any current or former key of the
+// provider.
 func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receipt, error) {
 	r, err := grant.ParseReceipt(line.Receipt)
 	if err != nil {
@@ -114,7 +116,8 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		l.refetched[r.KeyID] = signatureErr != nil
 	}
 
-	// If no key of the provider has signed it, the receipt is forged. If one has, but outside its validity, it is void.
+	// A receipt that none of the provider's keys has signed is forged. A receipt signed outside the key's validity
+	// period is void.
 	if signatureErr != nil {
 		if r.VerifyAt(atAnyTime(l.keys)) != nil {
 			return Receipt{}, grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, signatureErr)
@@ -124,9 +127,9 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
 
-	// Chains.Add reports a gap if r's predecessor is not in the chain. In two cases that is no fault: the predecessor is void,
-	// or it came before the cursor. Then r is made the chain's last receipt, which Add accepts as a repetition. A chain that
-	// has ended, as with a revocation, is not restarted.
+	// Chains.Add reports a gap if r's predecessor is not in the chain. The gap is harmless if the predecessor is void,
+	// or came before the cursor. In those cases, restart the chain at r, so that Add accepts r as a duplicate. A chain
+	// that has ended, for example with a revocation, is not restarted.
 	last := l.chains[r.Grant]
 	void := l.void[r.Grant]
 	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
@@ -160,8 +163,8 @@ func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Rec
 	return keys, err
 }
 
-// GiveUp ends a grant for good, and returns the verified receipt for that. If the grant was replaced, it ends the
-// successor. It can be repeated. The errors are those of Resume.
+// GiveUp permanently revokes a grant, and returns the verified receipt. If the grant was replaced, it revokes the
+// successor. It is idempotent. The errors are those of Resume.
 func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
 	for range maxSuccessors {
 		r, err := c.revoke(ctx, g)

@@ -29,11 +29,11 @@ const MaxRecordFile = 16 << 20
 // fileTimeout is how long the reading of one such file may take.
 const fileTimeout = 2 * time.Minute
 
-// Months are the months from From to To, both included, in the form 2026-03. An empty one sets no limit. A shape
-// without dates ignores them.
+// Months is an inclusive range of months, in the form 2026-03. An empty bound means no limit. The range is ignored for
+// shapes without dates.
 type Months struct{ From, To string }
 
-// Check checks the form and the order. The reason is vault.Invalid.
+// Check validates the format and order of the months. The error's reason is vault.Invalid.
 func (m Months) Check() error {
 	for _, month := range []string{m.From, m.To} {
 		if month != "" && !grant.ValidMonth(month) {
@@ -60,18 +60,19 @@ func (m Months) prefix() string {
 
 // RecordFile has the valid records of one file.
 type RecordFile struct {
-	Name   string // in its strand
+	Name   string // relative to the strand
 	Month  string // empty for a shape without dates
 	Source string // from the file name, which the holder chooses; it is not verified
 
-	// Records are JSON objects that have the shape. They may have any further members, and none twice.
+	// Records are JSON objects that match the shape. They may have extra fields, but no duplicate fields.
 	Records  [][]byte
-	Bad      int // lines that were skipped: they do not have the shape, or are of another month
-	Repeated int // lines that were skipped: Signer has signed the same line before
+	Bad      int // lines skipped because they do not match the shape or the file's month
+	Repeated int // lines skipped as duplicates of a line that Signer has already signed
 
-	// Signer is the company that vouches for the records now. If it is empty and Fault is nil, the file is unsigned.
+	// Signer is the company whose signature on the file is currently valid. If Signer is empty and Fault is nil, the
+	// file is unsigned.
 	Signer registry.ID
-	// Fault says why the file's signature does not count. Its reason is one of shape.Signature.Verify.
+	// Fault says why the file's signature is invalid. Its reason comes from shape.Signature.Verify.
 	Fault error
 }
 
@@ -90,12 +91,12 @@ func (f *RecordFile) Signature() string {
 	return "none"
 }
 
-// Records yields the files of a shape, oldest month first, and reads each when the loop asks for it. All reads of a
-// strand within an hour count as one access to the holder's data. To go on after an error, read again from the
-// Month of the last file. If the vault limits the rate of requests, Records waits.
+// Records yields the record files of a shape, oldest month first. Each file is read on demand. All reads of a strand
+// within an hour count as one access to the holder's data. To resume after an error, start again from the Month of the
+// last file. Records waits if the vault rate-limits its requests.
 //
-// An error ends the sequence. A file that is damaged, or larger than MaxRecordFile, is left out, and its error
-// comes last. The reason is grant.OutsideGrant if the grant does not have the shape, or begins after months.To.
+// An error ends the sequence. A file that is corrupt or larger than MaxRecordFile is skipped, and its error is yielded
+// last. The reason is grant.OutsideGrant if the grant does not cover the shape, or begins after months.To.
 func (a *Access) Records(ctx context.Context, shapeName string, months Months) iter.Seq2[*RecordFile, error] {
 	return func(yield func(*RecordFile, error) bool) {
 		if err := a.records(ctx, shapeName, months, func(f *RecordFile) bool { return yield(f, nil) }); err != nil {
@@ -135,7 +136,8 @@ func (a *Access) records(ctx context.Context, shapeName string, months Months, y
 	return leftOut
 }
 
-// locationsOf returns a shape, and those of the Locations that may have its files. There is at least one.
+// locationsOf returns the named shape and the Locations that may contain its files. On success there is at least one
+// location.
 func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Shape, locations []string, _ error) {
 	sh, ok := shape.Find(shapeName)
 	if !ok {
@@ -243,6 +245,6 @@ func waitedForRateLimit(ctx context.Context, err error) bool {
 	if !ok || refusal.Reason != vault.RateLimited {
 		return false
 	}
-	wait := min(refusal.RetryAfter, time.Minute) // a proxy may ask for years
+	wait := min(refusal.RetryAfter, time.Minute) // a proxy's Retry-After can be years
 	return sleep.For(ctx, max(wait, 100*time.Millisecond))
 }

@@ -23,9 +23,10 @@ type recordReader struct {
 	passport registry.ID
 	signers  map[registry.ID]*signer
 
-	// For deduplication: a company may repeat an append after a timeout, and the holder may copy a signed file.
+	// These fields detect duplicates. A company may repeat an append after a timeout, and the holder may copy a signed
+	// file.
 	month  string
-	signed map[signedLine]bool // of that month
+	signed map[signedLine]bool // the signed lines seen in that month
 }
 
 type signedLine struct {
@@ -57,7 +58,7 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 
 	for line := range r.shape.Lines(bytes.NewReader(lines), f.Month) {
 		switch {
-		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // refuses duplicate members, on which parsers disagree
+		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // rejects duplicate JSON fields, which parsers handle differently
 			f.Bad++
 		case f.Signer != "" && r.repeats(f.Signer, line.Record):
 			f.Repeated++

@@ -12,22 +12,22 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file notices that a provider has changed its gate's URL. The cached record and the tokens have the old URL for minutes,
-// so a failure there makes the company ask the registry again.
+// This file detects that a provider has changed its gate's URL. The cached record and the tokens keep the old URL for
+// minutes, so the company queries the registry again when a request to the gate fails.
 
 const (
-	recheckEvery   = 5 * time.Second // for each provider, so that a vault's outage does not load the registry
+	recheckEvery   = 5 * time.Second // per provider, so that a vault outage does not overload the registry
 	recheckTimeout = 5 * time.Second
 )
 
-// mayHaveRelocated reports whether a gate's former URL could give this error: nobody answers there, another server does, or the
-// gate no longer takes the URL for its own.
+// mayHaveRelocated reports whether err could be caused by using a gate's former URL. At such a URL, nothing may be
+// listening, another server may respond, or the gate may reject the URL.
 func mayHaveRelocated(err error) bool {
 	reasons := []grant.Reason{vault.Unreachable, vault.WrongGate, vault.Unauthorised, vault.NotFound}
 	return slices.ContainsFunc(reasons, func(reason grant.Reason) bool { return errors.Is(err, reason) })
 }
 
-// relocated reports whether the provider's proved record now has another URL than this one.
+// relocated reports whether the provider's proved record now lists a gate URL other than url.
 func (c *Company) relocated(ctx context.Context, provider registry.ID, url string) bool {
 	if ctx.Err() != nil {
 		return false
@@ -35,7 +35,8 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 
-	// Between rechecks only the cache counts, or a silent registry would delay the answer for every missing file.
+	// Between rechecks, use only the cache. Otherwise an unresponsive registry would delay every request for a missing
+	// file.
 	query := resolver.Query{RecordOnly: true, Fresh: c.takeRecheck(provider)}
 	if !query.Fresh {
 		query.Miss = func(registry.Country) error { return resolver.Unreachable }
@@ -43,7 +44,7 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), query))
 	if query.Fresh {
-		c.rechecked.Store(provider, time.Now()) // the pause begins when the lookup has ended
+		c.rechecked.Store(provider, time.Now()) // the interval starts when the lookup ends
 	}
 	return p.ActiveProvider() && p.Record.Endpoints[0].URL != url
 }
@@ -61,7 +62,8 @@ func (c *Company) takeRecheck(provider registry.ID) bool {
 	return c.rechecked.CompareAndSwap(provider, last, now)
 }
 
-// atGate calls do with a provider's gate, and once more if it has failed at a former URL. life is as for discover.
+// atGate calls do with a provider's gate. If the call fails and the gate has moved to a new URL, atGate retries once.
+// life is passed to discover.
 func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration,
 	do func(discovered) error) error {
 	for attempt := 1; ; attempt++ {
@@ -83,8 +85,8 @@ func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*v
 	}
 }
 
-// checkRelocation is called when a request with s has failed. It reports whether the gate has a new URL, to which current then
-// connects. If the failure has used up ctx, the next request makes the check.
+// checkRelocation reports whether the gate has a new URL. It is called after a request with s has failed. If it returns
+// true, Access.current reconnects. If ctx has expired, the check is deferred to the next request.
 func (a *Access) checkRelocation(ctx context.Context, s *state) bool {
 	relocated := a.company.relocated(ctx, s.grant.Aud, s.session.Gate.Issuer)
 	s.suspect.Store(relocated || ctx.Err() != nil)

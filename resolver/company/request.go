@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Request signs a request that a person can answer in her wallet. valid is its lifetime, at most grant.MaxRequestLife.
-// If ask.State or ask.Nonce is empty, it gets a random value.
-// Keep the request's Text in the person's session, and redirect the browser to its Link.
+// Request signs a request that a person can approve in a wallet. valid is its lifetime, at most grant.MaxRequestLife.
+// If ask.State or ask.Nonce is empty, it gets a random value. Keep the request's Text in the person's session, and
+// redirect the browser to its Link.
 //
-// Request checks the request as a wallet will, with the company's proved record. So a use that is not accredited is
-// refused here, before anybody sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
+// Request validates the request against the company's proved record, as a wallet will. A use that is not accredited
+// therefore fails here, before any customer sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
 func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
 	if valid < time.Second || valid > grant.MaxRequestLife {
 		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",
@@ -39,15 +39,17 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 	return r, nil
 }
 
-// Accept takes the answer to a request: the query with which the browser has come to the redirect URI. It fetches the
-// grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Access.Link gives the attested
-// identities that were asked for.
+// Accept handles the wallet's response to a request. answer is the query string that the browser sent to the redirect
+// URI. It fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Access.Link
+// gives the attested identities that were asked for.
 //
-// Take request from that browser's session, by its cookie, and then remove it from the session. Never look it up by a value
-// in answer: an attacker could make a victim open the attacker's answer, and so attach a foreign grant to the victim's account.
+// Take request from that browser's session, by its cookie, and then remove it from the session. Never look it up by a
+// value in answer: an attacker could make a victim open the attacker's answer, and so attach a foreign grant to the
+// victim's account.
 //
-// The reason is Denied if the person declined, WrongAnswer, or one that Resume or VerifyLinks gives. It is grant.Replaced if
-// the holder has already replaced the grant. The replacement cannot be tied to this request, so send a new request.
+// The reason is Denied if the person declined, WrongAnswer, or one that Resume or VerifyLinks gives. It is
+// grant.Replaced if the holder has already replaced the grant. The replacement cannot be tied to this request, so send
+// a new request.
 func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
 	if request.SignIn {
 		return nil, registry.Errorf(registry.Invalid, "the request asks for a sign-in: pass its answer to SignIn, not to Accept")
@@ -71,7 +73,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 	return c.accepted(ctx, conn, request.Links)
 }
 
-// checkAnswer checks that an answer is to this request, and is no refusal.
+// checkAnswer checks that the wallet's response belongs to this request, and does not report an error or a denial.
 func checkAnswer(request *grant.Request, answer url.Values) error {
 	for _, name := range []string{"state", "error", "provider", "grant", "signin"} {
 		if len(answer[name]) > 1 {
@@ -104,10 +106,12 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	return provider, name, nil
 }
 
-// Resume goes on with a grant that Accept or OnReplaced has given and that you have stored, or with the grant that has replaced it.
+// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. g must have come from
+// Accept or OnReplaced.
 //
-// The reason is one of grant.Check, FalseSuccessor, or one of package vault. It is vault.WrongGate if the gate (the vault's
-// server) is not the provider's or gives a false grant, and vault.Unauthorised if it knows no such grant for this company.
+// The error's reason is FalseSuccessor, or comes from grant.Check or package vault. It is vault.WrongGate if the gate
+// (the vault's server) does not belong to the provider, or returns an invalid grant. It is vault.Unauthorised if the
+// gate knows no such grant for this company.
 func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
 	conn, err := c.follow(ctx, g, nil)
 	if err != nil {
@@ -116,8 +120,9 @@ func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
 	return newAccess(c, conn), nil
 }
 
-// ResumeVerified is Resume without a lookup of the holder. Like a renewal of a token, it leaves the check of her keys to the
-// gate. Use it to check all your grants without a request to the registry for each. A successor is still verified.
+// ResumeVerified is like Resume, but does not resolve the holder's passport. It relies on the gate to check the
+// holder's keys, as a token renewal does. Use it to check all your grants without one registry request per grant. A
+// successor is still verified.
 func (c *Company) ResumeVerified(ctx context.Context, g *grant.Grant) (*Access, error) {
 	conn, err := c.follow(ctx, g, g)
 	if err != nil {

@@ -12,18 +12,19 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file verifies a sign-in: a statement in which a holder proves to the company that she controls her passport (Iss). She
-// signs it in her wallet, in answer to the company's request. It may also name a grant, if the request asked for data.
+// This file verifies sign-ins. A sign-in is a statement that proves to the company that the holder controls a passport
+// (Iss). The holder signs it in a wallet, in response to the company's request. It also names a grant if the request
+// asked for data.
 
 // SignIn is a verified sign-in.
 type SignIn struct {
 	Passport registry.ID
-	Key      jws.Multikey // the holder's grant key that signed; end the session when the passport no longer lists it
-	Nonce    string       // of the request
-	Until    time.Time    // from then on, Company.SignIn refuses the same answer
+	Key      jws.Multikey // the holder's signing key; end the session when the passport no longer lists it
+	Nonce    string       // copied from the request
+	Until    time.Time    // after this time, Company.SignIn rejects the same response as expired
 
-	// Access is nil if the request asked for no grant. Its grant may be an earlier one, which can allow more than was
-	// requested, and can have another first month.
+	// Access is nil if the request asked for no grant. The wallet may reuse an existing grant, which can allow more
+	// than was requested and can start in a different month.
 	Access *Access
 }
 

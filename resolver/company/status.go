@@ -35,11 +35,12 @@ type Status struct {
 // expiryGrace is how long after its expiry a failing grant stays Paused. A vault that is down may have a renewal.
 const expiryGrace = 7 * 24 * time.Hour
 
-// Status reports whether a stored grant is Active, Paused or Ended. g is as for Resume, and a successor is also passed to
-// Options.OnReplaced. This machine's clock never ends a grant.
+// Status reports whether a stored grant is Active, Paused or Ended. g is as for Resume, and a successor is also passed
+// to Options.OnReplaced. This machine's clock never ends a grant.
 //
-// Give ctx a deadline. If that passes at the vault, the result is as for any other outage. Status fails only if g is not a
-// grant to this company, if the company's own record cannot be resolved, if signing fails, or if ctx is cancelled.
+// Give ctx a deadline. If the deadline passes while Status waits for the vault, that counts as a vault outage. Status
+// fails only if g is not a grant to this company, if the company's own record cannot be resolved, if signing fails, or
+// if ctx is cancelled.
 func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	if g == nil || g.Text() == "" || g.Grantee.ID != c.by.ID {
 		return Status{}, grant.Errorf(vault.Invalid, "expected a stored grant to the company %s, from grant.Parse", c.by.ID)
@@ -49,7 +50,7 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 		return Status{}, err
 	}
 
-	// The passport is resolved meanwhile, since either its country or the vault can use up the deadline.
+	// Resolve the passport in parallel, since either its registry or the vault could use up the deadline.
 	var lookup sync.WaitGroup
 	var passportEnded bool
 	lookup.Go(func() { passportEnded = c.passportHasEnded(ctx, g.Iss) })
@@ -101,7 +102,8 @@ func (c *Company) registryTime(ctx context.Context) (time.Time, error) {
 		return time.Time{}, grant.Errorf(grant.GranteeInactive, "the company %s does not exist", c.by.ID)
 	}
 
-	// A cached record is also returned after the deadline, and the vault would then count as down without having been asked.
+	// The resolver returns a cached record even after the deadline. Fail here, or the vault would count as down without
+	// being queried.
 	if err := ctx.Err(); err != nil {
 		return time.Time{}, fmt.Errorf("resolve the company %s: %w", c.by.ID, err)
 	}
@@ -119,7 +121,7 @@ func (c *Company) passportHasEnded(ctx context.Context, id registry.ID) bool {
 	return passport.Status == registry.Erased || passport.Status == registry.Deactivated && isFinal
 }
 
-// findAnyStatus resolves a record, also if it is deactivated or erased.
+// findAnyStatus resolves a record, even if it is deactivated or erased.
 func (c *Company) findAnyStatus(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	found, err := c.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true})
 	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Gone && e.Result != nil {

@@ -1,5 +1,5 @@
-// Package flight runs work that belongs to a resolver, and not to the caller that caused it. Other callers can wait for the same
-// work, and it continues when they give up, so that a retry finds it done.
+// Package flight runs work on goroutines that belong to the resolver instead of the caller. Several callers can wait
+// for the same work. The work continues when they give up, so that a retry finds it done.
 package flight
 
 import (
@@ -16,7 +16,7 @@ type Runner struct {
 	life context.Context
 	end  context.CancelFunc
 
-	mu      sync.Mutex // orders Go and Close
+	mu      sync.Mutex // serialises Go and Close
 	running sync.WaitGroup
 }
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// Group merges concurrent work of the same name.
+// Group deduplicates concurrent work that has the same name, like singleflight.
 type Group[T any] struct {
 	runner *Runner
 
@@ -50,8 +50,8 @@ func (g *Group[T]) Len() int {
 // FreshAtOnce is how many flights of one name a FreshGroup runs at a time.
 const FreshAtOnce = 2
 
-// FreshGroup merges the work of callers who need a result from after their call. They cannot join a running flight, so they
-// share the next one. Any number of them thus costs at most FreshAtOnce fetches in a round trip.
+// FreshGroup deduplicates work for callers that need it to start after their call. They cannot join a running flight,
+// so they share the next one. Any number of callers therefore causes at most FreshAtOnce fetches per round trip.
 type FreshGroup[T any] struct {
 	runner *Runner
 	outage error
@@ -61,13 +61,13 @@ type FreshGroup[T any] struct {
 	waiting map[string]*Flight[T] // starts when a running flight of its name ends
 }
 
-// NewFreshGroup returns an empty FreshGroup. If a flight fails with outage, the waiting one gets the same error without running.
-// Otherwise its callers would sit through a second timeout.
+// NewFreshGroup returns an empty FreshGroup. If a flight fails with the error outage, the waiting flight gets the same
+// error without running. Otherwise its callers would wait for a second timeout.
 func NewFreshGroup[T any](r *Runner, outage error) *FreshGroup[T] {
 	return &FreshGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
 
-// Next returns the flight of this name that waits for its start, or nil.
+// Next returns the queued flight with this name, or nil.
 func (g *FreshGroup[T]) Next(name string) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -95,7 +95,8 @@ func (g *FreshGroup[T]) Len() int {
 	return len(g.running) + len(g.waiting)
 }
 
-// enqueue returns nil if f may start now, and otherwise the waiting flight.
+// enqueue returns nil if f may start now. Otherwise it returns the queued flight with this name, queueing f if there is
+// none.
 func (g *FreshGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -110,7 +111,7 @@ func (g *FreshGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	return g.waiting[name]
 }
 
-// finish ends a flight, and returns the one that takes its place, or nil.
+// finish completes a flight, and returns the queued flight to run next, or nil.
 func (g *FreshGroup[T]) finish(name string, ended *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()

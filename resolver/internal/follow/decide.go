@@ -4,23 +4,23 @@ package follow
 type Facts struct {
 	From, To int64 // each leaf from position From to To-1 has been read
 
-	// These are the sizes of the log just after two of those leaves, or 0 if there is no such leaf.
-	LastChange  int64 // the last leaf of any of the subjects
+	// Each field below is the log size just after a leaf in that range, or 0 if there is no such leaf.
+	LastChange  int64 // the last leaf that changes any of the subjects
 	LastBarrier int64 // the last leaf that may affect every answer, such as a policy
 }
 
-// Verdict says what has happened to the subjects of an answer since it was proved.
+// Verdict says whether an answer's subjects have changed since the answer was proved.
 type Verdict int
 
-// The verdicts. Only Unchanged lets an answer live longer.
+// The results of Decide. Only Unchanged extends an answer's TTL.
 const (
-	Unknown   Verdict = iota // the leaves cannot tell
-	Unread                   // the leaves before Facts.From could tell
-	Unchanged                // up to the size Facts.To
+	Unknown   Verdict = iota // the log cannot show whether the answer is current
+	Unread                   // the leaves before Facts.From must be read first
+	Unchanged                // unchanged up to the log size Facts.To
 	Changed
 )
 
-// Decide judges an answer that was proved at this size of the same log.
+// Decide reports whether an answer is still current. provedAt is the size of the same log when the answer was proved.
 func Decide(f Facts, provedAt int64) Verdict {
 	switch {
 	case f.LastChange > provedAt:

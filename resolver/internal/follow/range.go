@@ -5,14 +5,14 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Range is a run of verified leaves. Only Verify makes one, so no unchecked leaf can enter a Table.
+// Range is a sequence of verified leaves. Only Verify creates a Range, so no unverified leaf can enter a Table.
 type Range struct {
 	leaves []merkle.Leaf
 	end    merkle.Log
 }
 
-// Verify checks that leaves lead from the log start to the log with this size and root, which the caller has proved. start need
-// not be trusted. The error's kind is Unverifiable.
+// Verify checks that appending leaves to start yields a log with the given size and root. The caller must have verified
+// size and root, but start need not be trusted. The error's kind is Unverifiable.
 func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (Range, error) {
 	end, _ := start.Append(leaves...)
 	if end.Size() != size || end.Root() != root {

@@ -7,22 +7,23 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Table has the last change of each subject within one unbroken span of one log. One goroutine may call Add while others read.
+// Table records the last change to each subject within a contiguous range of one log. One goroutine may call Add while
+// others read.
 type Table struct {
 	capacity int64
 
-	mu       sync.RWMutex // Add reads without it, since nothing else writes
+	mu       sync.RWMutex // Add reads without the lock, since it is the only writer
 	from, to int64
 	barrier  int64
-	changes  map[uint64]int64 // by shortKey; the values are as in Facts
+	changes  map[uint64]int64 // shortKey -> log size just after the subject's last leaf
 }
 
-// NewTable returns a Table that covers at most so many leaves. When it is full, it forgets the oldest quarter.
+// NewTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
 func NewTable(capacity int64) *Table {
 	return &Table{capacity: capacity, changes: map[uint64]int64{}}
 }
 
-// shortKey saves memory. If two subjects have the same, a change of one only causes a needless fetch of the other.
+// shortKey truncates a key to save memory. A collision only causes an unnecessary fetch.
 func shortKey(subject merkle.Key) uint64 { return binary.BigEndian.Uint64(subject[:]) }
 
 // Facts returns what the table knows about these subjects.
@@ -40,7 +41,7 @@ func (t *Table) Facts(subjects ...merkle.Key) Facts {
 // Oldest returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
 func (t *Table) Oldest() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
 
-// Add extends the table at either end. After a gap, the table covers only r.
+// Add extends the table at either end. If r neither overlaps nor adjoins the table, it replaces the table's content.
 func (t *Table) Add(r Range) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {
@@ -71,7 +72,8 @@ func (t *Table) insert(r Range) {
 	}
 }
 
-// changesOnlyItsSubject lists the types, so that one which is added later is a barrier until somebody has thought about it.
+// changesOnlyItsSubject reports whether a leaf of this type affects only its own subject. It is an allowlist, so a new
+// leaf type is treated as affecting every answer until it is added here.
 func changesOnlyItsSubject(t merkle.Type) bool {
 	switch t {
 	case merkle.TypeCreate, merkle.TypeUpdate, merkle.TypeRecover, merkle.TypeDeactivate, merkle.TypeErase,
@@ -83,7 +85,8 @@ func changesOnlyItsSubject(t merkle.Type) bool {
 	return false
 }
 
-// forgetBefore copies what stays, so that readers do not wait for a walk through the whole map.
+// forgetBefore drops the leaves before position. It builds a new map without the lock, so that readers are not blocked
+// meanwhile.
 func (t *Table) forgetBefore(position int64) {
 	kept := map[uint64]int64{}
 	for key, size := range t.changes {

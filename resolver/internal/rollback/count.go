@@ -19,7 +19,7 @@ import (
 type Count struct {
 	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's status (Standing)
 	Epoch          uint64 // restore epoch of the log that proved it
-	Iat            uint64 // for a strand: when the vault's provider last signed that it accepts or drops it
+	Iat            uint64 // for a strand: issue time of the provider's last acceptance or withdrawal
 }
 
 // Bytes returns the stored form.
@@ -30,7 +30,7 @@ func (c Count) Bytes() []byte {
 	return binary.AppendUvarint(raw, c.Iat)
 }
 
-// ParseCount returns the zero count for nil.
+// ParseCount decodes the stored form. It returns the zero Count for nil.
 func ParseCount(raw []byte) (c Count, ok bool) {
 	r := bytes.NewBuffer(raw)
 	copy(c.Chain[:], r.Next(len(c.Chain)))
@@ -46,8 +46,8 @@ func ParseCount(raw []byte) (c Count, ok bool) {
 // ErrBehind says that a proof has fewer entries than an earlier one.
 var ErrBehind = errors.New("the proof has fewer entries than an earlier one")
 
-// Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. The count of a later
-// log may be lower: Decide says whether it passes.
+// Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge
+// accepts a lower count from a later log, so call Decide first.
 func (c Count) Merge(proved Count) (Count, error) {
 	switch {
 	case proved.Count < c.Count && proved.Epoch <= c.Epoch:

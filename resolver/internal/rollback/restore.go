@@ -11,9 +11,9 @@ import (
 // Kind says what a subject is.
 type Kind int
 
-// The kinds.
+// The kinds of subject.
 const (
-	Unnamed     Kind = iota // it was proved by its hash, without a history
+	Unnamed     Kind = iota // proved by its hash only, without a history
 	Countrywide             // the policy, or the version of the root zone
 	Strand
 	Record
@@ -25,26 +25,27 @@ type Facts struct {
 	Known, Proved Count
 
 	// These matter only for a Record after a restore.
-	Extends      bool // its history begins with the known entries
-	LacksHistory bool // the proof has only its count
+	Extends      bool // the record's history begins with the known entries
+	LacksHistory bool // the proof has the record's count, but not its history
 }
 
 // Restored reports whether the registry was restored since the subject was last proved.
 func (f Facts) Restored() bool { return f.Known.Count > 0 && f.Known.Epoch < f.Proved.Epoch }
 
-// Verdict says what becomes of a proved count.
+// Verdict says how to handle a newly proved count.
 type Verdict int
 
-// The verdicts.
+// The results of Decide.
 const (
 	Accept       Verdict = iota // merge it with the known count
 	Ignore                      // keep the known count
 	Lost                        // a restore has lost a change
-	NeedsHistory                // only the record's history can tell
-	NeedsRepair                 // the history differs, so Unrepaired decides
+	NeedsHistory                // fetch the record's history to decide
+	NeedsRepair                 // the history differs: call Unrepaired to decide
 )
 
-// Decide says whether a count passes into the log that has proved it.
+// Decide compares a newly proved count with the known count, and reports whether a restore between them has lost a
+// change.
 func Decide(f Facts) Verdict {
 	// Trusting a new log means accepting its policy and zone.
 	if !f.Restored() || f.Kind == Countrywide {
@@ -69,8 +70,9 @@ func Decide(f Facts) Verdict {
 	return Ignore
 }
 
-// Marks returns the marks that a record must satisfy, oldest first. stored is nil if it has none. A count can be ahead of its mark:
-// an earlier release has written it, or a provider was proved without its history.
+// Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is nil if no
+// mark is stored. The count can be newer than the stored mark if an earlier release wrote the count, or if a provider
+// was proved without its history.
 func Marks(stored *repair.Mark, known Count) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, Epoch: known.Epoch}
 	switch {
@@ -82,11 +84,13 @@ func Marks(stored *repair.Mark, known Count) []repair.Mark {
 	return []repair.Mark{*stored}
 }
 
-// Unrepaired returns what a record lacks of its marks. abroad is its mark from the country where it last lived, or zero.
+// Unrepaired returns what must be signed again before a record satisfies its marks. abroad is the record's mark from
+// the country where it last lived, or zero.
 func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.Needs) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
-		// A passport that has returned cannot repeat the move out. Its later keys decide then.
+		// A passport that has returned cannot repeat its lost move abroad. Check it against the later mark from that
+		// country instead.
 		if !needs.None() && mark.LeftBefore(abroad) {
 			needs = abroad.Check(record)
 		}
@@ -95,15 +99,16 @@ func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) 
 	return all
 }
 
-// Binds reports whether a caller's mark applies to a proof from the log of this epoch. A mark from abroad applies to a first log
-// too: a thief may have moved the passport on from the restored country.
+// Binds reports whether a caller's mark applies to a proof from the log with this epoch. A mark from another country
+// also applies to a log that was never restored, because a thief may have moved the passport there from the restored
+// country.
 func Binds(mark repair.Mark, epoch uint64) bool { return mark.Epoch < epoch || mark.IsFromAbroad() }
 
 // NeedsMark reports whether the mark of a proved record must be stored.
 func NeedsMark(record *proof.Subject) bool {
-	// With only a create, nothing can be lost but the whole record, which its count shows.
+	// A record with only a create operation can only be lost entirely, and its count already detects that.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
-	// The mark from before a purge stays, in case the next country loses the passport's return.
+	// Keep the mark from before a purge, in case the next country loses the passport's return in a restore.
 	purged := record.Status() == registry.Moved && record.History() == nil
 	return !onlyCreated && !purged && !repair.LacksHistory(record)
 }

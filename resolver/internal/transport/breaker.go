@@ -9,17 +9,18 @@ import (
 )
 
 const (
-	// BreakAfter is how many records in a row must reach no node to open the breaker.
+	// BreakAfter is the number of distinct records whose fetches must fail in a row, without reaching a node, to open
+	// the breaker.
 	BreakAfter = 3
 
-	// The bounds of the backoff. A fault that has ended is still reported for up to LongestPause.
+	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to LongestPause.
 	ShortestPause = time.Second
 	LongestPause  = 20 * time.Second
 
-	// A probe that begins this soon after a rejection is part of steady traffic: see expectsFailure.
+	// steadyGap defines steady traffic: a probe starts within this time after a rejected fetch. See expectsFailure.
 	steadyGap = 2 * time.Second
 
-	maxFailures = 10_000 // records of one country whose failures are remembered
+	maxFailures = 10_000 // limit on the number of records in backoff, per country
 )
 
 // Breaker is the circuit breaker of one country. It also backs off single records that fail.
@@ -34,7 +35,7 @@ type Breaker struct {
 	unreached []string          // the records of consecutive fetches that reached no node, up to BreakAfter
 	country   outage            // zero while the breaker is closed
 	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
-	rejected  time.Time         // when the country's pause last rejected a fetch, or a probe in steady traffic ended
+	rejected  time.Time         // time of the last rejection by the open breaker, or the end of the last probe in steady traffic
 	records   map[string]outage // failures of single records
 }
 
@@ -45,12 +46,12 @@ type probe struct {
 
 // Failure is the caller's classification of a fetch. The zero value is a success.
 type Failure struct {
-	Record  error     // is repeated to callers of the same record; nil if the record needs no backoff
-	Country error     // is repeated to all callers once the breaker opens; nil if a node was reached
-	Began   time.Time // of the fetch, by the breaker's clock
+	Record  error     // returned to later callers for the same record; nil if the record needs no backoff
+	Country error     // returned to all callers once the breaker opens; nil if a node was reached
+	Began   time.Time // start of the fetch, by the breaker's clock
 }
 
-// Rejection is a remembered failure, in place of a fetch.
+// Rejection is the error for a fetch that the breaker does not admit. Cause is the earlier failure.
 type Rejection struct {
 	Cause      error
 	RetryAfter time.Duration
@@ -58,23 +59,25 @@ type Rejection struct {
 
 func (r *Rejection) Error() string { return r.Cause.Error() }
 
-// outage is a remembered failure. During its pause, no request is sent.
+// outage is a cached failure. No request is sent during its pause.
 type outage struct {
 	cause       error
 	since       time.Time
 	from, until time.Time // the pause
 }
 
-// pausedAt also checks the start of the pause, in case the clock was set back.
+// pausedAt reports whether now is within the pause. It checks the start too, in case the clock was set back.
 func (o outage) pausedAt(now time.Time) bool { return !now.Before(o.from) && now.Before(o.until) }
 
-// continuesAt reports whether the outage probably still lasts. Long after its last pause, nothing shows that.
+// continuesAt reports whether the outage is assumed to continue at t. That assumption ends LongestPause after the last
+// pause.
 func (o outage) continuesAt(t time.Time) bool {
 	return o.cause != nil && t.Sub(o.until) <= LongestPause
 }
 
-// prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, within the bounds.
-// The fault may have ended just after the fetch began, so LongestPause counts from then.
+// prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, between
+// ShortestPause and LongestPause. The fault may have ended just after the fetch began, so LongestPause counts from the
+// start of the fetch.
 func (o outage) prolonged(cause error, began, now time.Time) outage {
 	if !o.continuesAt(began) {
 		o.since = now
@@ -97,15 +100,16 @@ func (b *Breaker) IsOpen() bool {
 	return b.country.pausedAt(b.now())
 }
 
-// IsDown reports whether a fetch has recently confirmed an outage. Otherwise the country may well be back.
+// IsDown reports whether a recent fetch has confirmed that the country is unreachable.
 func (b *Breaker) IsDown(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.scope == scope && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether steady traffic has probed the country after each pause, so that the outage has only just been
-// confirmed. After a quiet time, nobody knows whether it has ended.
+// expectsFailure reports whether the next or running probe is likely to fail. That is so under steady traffic, which
+// probes the country after each pause and so has just confirmed the outage. After an idle period, the outage may have
+// ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -122,8 +126,9 @@ func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
 	return b.now().Sub(b.probe.began), true
 }
 
-// Admit returns when a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its result.
-// The caller calls done after Report, or in its place. The error is a *Rejection, or that of ctx.
+// Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait
+// for its result. The caller must call done when the fetch ends, after Report if it calls Report. The error is a
+// *Rejection or ctx.Err().
 func (b *Breaker) Admit(ctx context.Context, scope any, record string) (done func(), _ error) {
 	b.enterScope(scope)
 	for {
@@ -184,7 +189,8 @@ func (b *Breaker) leave(p *probe) {
 		return
 	}
 
-	// A probe can end without a report. The next one then follows with no pause, and so with no rejection.
+	// A probe can end without a Report. The next probe then starts with no pause and no rejection, so record here that
+	// traffic is steady.
 	if p != nil && p.began.Sub(b.rejected) <= steadyGap {
 		b.rejected = b.now()
 	}
@@ -237,9 +243,10 @@ func (b *Breaker) Forget(record string) {
 	delete(b.records, record)
 }
 
-// The caller of the remaining methods holds b.mu.
+// The methods below require b.mu to be held.
 
-// probeStart returns when the running probe began. Without one it returns now, since the next fetch may be the probe.
+// probeStart returns the start time of the running probe. If no probe is running, it returns the current time, since
+// the next fetch may be the probe.
 func (b *Breaker) probeStart() time.Time {
 	if b.probe != nil {
 		return b.probe.began
@@ -247,7 +254,8 @@ func (b *Breaker) probeStart() time.Time {
 	return b.now()
 }
 
-// hasCounted reports whether a record's failure is already known. One record that always fails must not stop its country.
+// hasCounted reports whether a record's failure has already been counted. A single record that always fails must not
+// open the breaker for its whole country.
 func (b *Breaker) hasCounted(record string, began time.Time) bool {
 	return slices.Contains(b.unreached, record) || b.records[record].continuesAt(began)
 }

@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// A budget allows a burst of needless hedges, and then one for so many responses. Copies of requests and attempts at further nodes
-// have separate budgets, so together they add a tenth.
+// A budget allows a burst of hedgeBurst unnecessary hedges, and then one per responsesPerHedge responses. Duplicate
+// requests and attempts at other nodes have separate budgets, so together they add up to 10% load.
 const (
 	hedgeBurst        = 5
 	responsesPerHedge = 20
 
-	// A budget is full again when nothing has stalled for this long. A quiet resolver has too few responses to refill it.
+	// A budget is refilled when no request has stalled for this long. Otherwise a resolver with little traffic would
+	// get too few responses to refill it.
 	refillAfter = time.Minute
 )
 
 // budget is a token bucket that limits the load of hedging on nodes that are only slow. The zero value is full.
 type budget struct {
 	mu        sync.Mutex
-	debt      int // in responses
+	debt      int // used tokens, measured in the responses needed to refill them
 	lastStall time.Time
 	total     uint64 // hedges so far, with or without a token
 }
@@ -35,18 +36,18 @@ func (b *budget) add(debt int) {
 	b.debt = max(0, b.debt+debt)
 }
 
-// earn counts a response.
+// earn credits the budget for one response.
 func (b *budget) earn() { b.add(-1) }
 
-// claim is the use of a budget by one request or one fetch. budget.mu guards its fields.
+// claim tracks the hedges of one request or one fetch against a budget. budget.mu guards its fields.
 type claim struct {
 	budget *budget
 	hedges int
-	held   int // the debt for its token, if it has one
+	held   int // the debt added for this claim's token; 0 if it took none
 }
 
-// take reports whether a hedge may start. Only the first needs a token, so that work that has begun to hedge finds a healthy path.
-// A hedge needs none either if the original is probably lost.
+// take reports whether a hedge may start. Only a claim's first hedge needs a token, so that a request that has started
+// hedging can continue until it finds a healthy path. No token is needed if the original request is probably lost.
 func (c *claim) take(probablyLost bool) bool {
 	b := c.budget
 	b.mu.Lock()
@@ -69,7 +70,8 @@ func (c *claim) take(probablyLost bool) bool {
 	return true
 }
 
-// settle ends the claim, after all calls of take. Hedges count only if they were needless, as when the original succeeded first.
+// settle ends the claim, after all calls to take. The budget is charged only if the hedges were unnecessary, for
+// example because the original request succeeded first.
 func (c *claim) settle(needless bool) {
 	cost := 0
 	if needless {

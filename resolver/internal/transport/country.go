@@ -19,7 +19,7 @@ type Country struct {
 	Breaker *Breaker
 
 	copies   budget // for copies of a stalled request
-	attempts budget // for attempts beside a slow one
+	attempts budget // for attempts at another node while the first is slow
 	retries  retryBudget
 
 	mu        sync.Mutex
@@ -45,7 +45,8 @@ func (c *Country) Node(url string) *Node {
 	return node
 }
 
-// Hedges returns how many copies of stalled requests were sent, and how many attempts have started beside a slow one.
+// Hedges returns the number of duplicates sent for stalled requests, and the number of parallel attempts started
+// because a node was slow.
 func (c *Country) Hedges() (copies, attempts uint64) { return c.copies.hedges(), c.attempts.hedges() }
 
 // UntilSilence returns a context that ends when none of these nodes has sent anything for limit.
@@ -57,7 +58,8 @@ func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ..
 	return silence.WithTimeout(ctx, limit, all...)
 }
 
-// ProbeSilence reports whether the breaker's probe is running, and for how long these nodes have sent it nothing.
+// ProbeSilence reports whether the breaker's probe is running. If so, it also returns how long these nodes have been
+// silent during the probe.
 func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, running bool) {
 	silent, running = c.Breaker.probeAge(scope)
 	if !running {
@@ -70,8 +72,9 @@ func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, 
 	return silent, true
 }
 
-// ProbeWait is how long a caller waits for a silent probe that is expected to fail. If the outage has just ended, that is enough for
-// a response on a new connection to a distant node, or for the first copy of a request to a nearby one.
+// ProbeWait is how long a caller waits for a probe that gets no response and is expected to fail. If the outage has
+// just ended, this is enough time for a distant node to respond on a new connection, or for a nearby node to respond to
+// the first duplicate request.
 const ProbeWait = shortestStall + 250*time.Millisecond
 
 // UntilSilentProbe returns a context that ends after ProbeWait, if the breaker expects its probe to fail and these nodes have sent

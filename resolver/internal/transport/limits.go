@@ -12,8 +12,8 @@ import (
 
 // The limits on the fetches of one country.
 const (
-	MaxRunning = 128  // at 300 ms, that is 420 lookups a second, and a third of that at 2% loss
-	MaxQueued  = 1024 // running or waiting
+	MaxRunning = 128  // allows 420 lookups per second at 300 ms latency, or a third of that with 2% packet loss
+	MaxQueued  = 1024 // includes the running fetches
 )
 
 // The errors of Limits.
@@ -42,8 +42,8 @@ func (l *Limits) Enqueue() (leave func(), _ error) {
 	return func() { l.queued.Add(-1) }, nil
 }
 
-// TakeSlot waits for a place among the running fetches. A fetch outlives its caller, so the wait has a timeout of its own.
-// release may be called more than once. The error is ErrBusy.
+// TakeSlot waits until fewer than MaxRunning fetches are running, and takes a slot. A fetch can outlive its caller, so
+// the wait has its own timeout. release may be called more than once. The error is ErrBusy.
 func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release func(), _ error) {
 	if ctx.Err() != nil {
 		return nil, ErrBusy
@@ -68,7 +68,7 @@ func (l *Limits) TakeLong(ctx context.Context) (release func(), _ error) {
 	}
 }
 
-// TakeGroup reserves memory for a bulk response, unless the country has limit of them already.
+// TakeGroup reserves memory for a bulk response. It returns false if the country already has limit reservations.
 func (l *Limits) TakeGroup(limit int) bool { return addWithin(&l.groups, int64(limit)) }
 
 // ReleaseGroups undoes n calls of TakeGroup.

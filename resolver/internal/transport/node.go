@@ -14,13 +14,13 @@ const (
 	longestStall  = 3 * time.Second
 )
 
-// Kind says what to expect of a request's response.
+// Kind classifies a request by its expected response time.
 type Kind int
 
-// The kinds.
+// The kinds of request.
 const (
 	Ordinary Kind = iota
-	Bulk          // it is large, so ordinary responses overtake it on a slow link
+	Bulk          // the response is large, so ordinary responses overtake it on a slow link
 	Waiting       // the request asks the node to wait, so any response may overtake it
 )
 
@@ -32,32 +32,33 @@ type Node struct {
 	mu         sync.Mutex
 	all        flow
 	bulk       flow
-	obstacle   error // of the last request, if DNS or the proxy has failed it
+	obstacle   error // the last request's error, if DNS or the proxy caused it
 	lastResult time.Time
 
-	// Its rate limit.
-	refusal     refusal   // the last one
+	// The state of the node's rate limit.
+	refusal     refusal   // the latest 429 response
 	waiting     int       // requests that wait for a token
-	lastGivenUp time.Time // when one of them last stopped waiting without a token
+	lastGivenUp time.Time // when a request last gave up waiting for a token
 }
 
 // flow summarises the responses to a set of requests.
 type flow struct {
 	lastByte   time.Time
 	lastDone   time.Time
-	newestDone time.Time // when the newest of the completed requests was sent
+	newestDone time.Time // the latest send time of any completed request
 
 	// The time to the first byte, smoothed as in RFC 6298.
 	latency, variation time.Duration
 	lastSlow           time.Time // when latency was last at least shortestStall
 }
 
-// slowMemory is how long a node counts as slow after it has become quicker. Its longest queue drains last, and unseen, since copies
-// overtake the requests in it. Free copies would fill the other queues again.
+// slowMemory is how long a node still counts as slow after its latency has dropped. Its longest queue drains last, and
+// the latency does not show this, because duplicates overtake the requests in that queue. Allowing duplicates outside
+// the budget at that point would fill the other queues again.
 const slowMemory = 30 * time.Second
 
-// isSlow reports whether even a usual response looks like a stall, or recently did. Requests then probably wait in queues of
-// different lengths.
+// isSlow reports whether the average latency is high enough to look like a stall, or was within slowMemory. Requests to
+// such a node probably wait in queues of different lengths.
 func (f *flow) isSlow() bool {
 	return f.latency >= shortestStall || time.Since(f.lastSlow) < slowMemory
 }
@@ -81,7 +82,7 @@ func (n *Node) received(kind Kind) {
 	}
 }
 
-// completed records a whole response, whose first byte has taken latency.
+// completed records a complete response. latency is its time to first byte.
 func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 	n.country.copies.earn()
 	n.country.attempts.earn()
@@ -106,7 +107,7 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 	}
 }
 
-// hasCompletedSince reports whether a request that was sent after t has its response.
+// hasCompletedSince reports whether any request sent after t has completed.
 func (n *Node) hasCompletedSince(t time.Time) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -124,12 +125,13 @@ func (n *Node) isSlow(kind Kind) bool {
 type diagnosis int
 
 const (
-	onItsWay  diagnosis = iota // it is young, or waits behind other responses
-	overtaken                  // a quick node has responded to later requests, so it is probably lost
-	unclear                    // it is lost, or the node is slow
+	onItsWay  diagnosis = iota // the request is recent, or is queued behind other responses
+	overtaken                  // the node is fast and has completed later requests, so this one is probably lost
+	unclear                    // the request is lost, or the node is slow
 )
 
-// diagnose judges a request by the time of its last progress. Each copy that it has had makes the next one wait longer.
+// diagnose classifies a pending request by the time of its last progress. Each duplicate already sent lengthens the
+// wait before the next one.
 func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -150,14 +152,16 @@ func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
 		}
 	}
 
-	// At a slow node, most requests are overtaken. Copying them all would keep its queues from draining.
+	// At a slow node, most requests are overtaken by later ones. Duplicating them all would keep its queues from
+	// draining.
 	if kind != Waiting && !flows[0].isSlow() && n.all.newestDone.After(progress) {
 		return overtaken
 	}
 	return unclear
 }
 
-// Obstacle returns the error of the last request if that is recent and DNS or the proxy has caused it, and otherwise nil.
+// Obstacle returns the last request's error if it is recent and was caused by DNS or the proxy. Otherwise it returns
+// nil.
 func (n *Node) Obstacle() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -168,7 +172,7 @@ func (n *Node) Obstacle() error {
 	return n.obstacle
 }
 
-// noteResult takes the error of a request, or nil.
+// noteResult records the outcome of a request. err is nil on success.
 func (n *Node) noteResult(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

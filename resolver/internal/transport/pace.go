@@ -2,23 +2,24 @@ package transport
 
 import "time"
 
-// This file fits the bulk requests of a batch, called groups, to the network link to their country.
+// This file adapts the bulk requests of a batch, called groups, to the network link to their country.
 //
-// A link is slow because it loses packets, or because it has little bandwidth, and a client cannot tell which. Loss limits each
-// connection, so more of them help. But many connections overflow the queue of a narrow link, and the single lookups beside the batch
-// then lose packets until they miss their deadline. So a slow link gets a few connections, and compression, which helps in both cases.
+// A link is slow because it loses packets, or because it has little bandwidth, and a client cannot tell which. Loss
+// limits each connection, so more of them help. But many connections overflow the queue of a narrow link, and the
+// single lookups beside the batch then lose packets until they miss their deadline. So a slow link gets a few
+// connections, and compression, which helps in both cases.
 
 const (
-	GroupTime  = 2 * time.Second // how long a group should take at most
-	SlowGroups = 4               // how many groups share a slow link
+	GroupTime  = 2 * time.Second // target for the maximum duration of a group
+	SlowGroups = 4               // the number of concurrent groups on a slow link
 
-	smallestGroup = 4 // the size to which groups shrink at most
+	smallestGroup = 4 // the minimum group size
 )
 
 // Pace is what a batch has learnt about the link to one country.
 type Pace struct {
-	Size      int  // of a full group
-	Slow      bool // a group has taken longer than GroupTime; this stays, since the measures against it make later groups quick
+	Size      int  // the current maximum number of records in a group
+	Slow      bool // a group took longer than GroupTime; never reset, since the adaptation itself speeds up later groups
 	Delivered int  // records that have arrived so far
 
 	largest int
@@ -27,10 +28,12 @@ type Pace struct {
 // NewPace returns the pace of a new batch, whose groups have at most largest records.
 func NewPace(largest int) Pace { return Pace{Size: largest, largest: largest} }
 
-// Observe sets the size of later groups, after a request has ended with so many records. deliveredBefore is p.Delivered at its start.
+// Observe adjusts the size of later groups after a request has ended. records is the number that it delivered, and
+// deliveredBefore is p.Delivered at its start.
 //
-// Together, the groups on a slow link should have what it delivers in GroupTime. Its rate includes all groups that have arrived
-// during the request. A quick request lowers nothing: the time of a small one is mostly the round trip.
+// The concurrent groups on a slow link should together hold what the link delivers in GroupTime. The link's rate is
+// measured over all groups that arrived during the request. A fast request never reduces the size, because a small
+// request's duration is mostly round-trip time.
 func (p *Pace) Observe(records, deliveredBefore int, took time.Duration) {
 	p.Delivered += records
 	meanwhile := p.Delivered - deliveredBefore
@@ -43,7 +46,7 @@ func (p *Pace) Observe(records, deliveredBefore int, took time.Duration) {
 	}
 
 	p.Size = fitting
-	if records > 0 { // a failure may be the node's, and the next one may be quick
+	if records > 0 { // a failed request may be the node's fault, and does not show that the link is slow
 		p.Slow = true
 	}
 }

@@ -10,14 +10,16 @@ import (
 	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
-// This file repeats the requests that a node's rate limit has refused. A first request is always sent, so the quota is used.
-// The retries of single lookups also need a token (retrybudget.go), so they cannot multiply the load.
+// This file retries requests that a node's rate limit has rejected. The first attempt is always sent, so that the quota
+// is used. Retries of single lookups also need a token (retrybudget.go), so that they cannot multiply the load.
 
-// A node counts as rate-limited for this long after its Retry-After, and as responding for this long after a good response.
+// A node counts as rate-limited for this long after its Retry-After time, and as up for this long after a successful
+// response.
 const limitMemory = 3 * time.Second
 
-// WithinQuota is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time and for the
-// country's budget, and repeats the request. It returns the 429 once no caller waits any more, or the request's time is too short.
+// WithinQuota is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time
+// and for the country's retry budget, and then retries. It returns the 429 if all callers have given up, or if the wait
+// would exceed the request's deadline.
 type WithinQuota struct {
 	Node *Node
 	Next http.RoundTripper // sends to Node
@@ -48,13 +50,13 @@ func isRefused(response *http.Response) bool {
 	return response != nil && response.StatusCode == http.StatusTooManyRequests
 }
 
-// refusal is a 429. retryAfter is 0 if it names no time.
+// refusal records a 429 response. retryAfter is 0 if it had no Retry-After.
 type refusal struct {
 	at         time.Time
 	retryAfter time.Duration
 }
 
-// end returns when the node has asked to be tried again.
+// end returns the time at which the Retry-After period ends.
 func (r refusal) end() time.Time { return r.at.Add(r.retryAfter) }
 
 func (n *Node) refused(retryAfter time.Duration) {
@@ -96,8 +98,9 @@ func (n *Node) hasJustResponded() bool {
 	return time.Since(n.all.lastDone) < limitMemory
 }
 
-// leastLimited returns the index of the node whose rate limit ends first, if that of urls[preferred] refuses requests. So new fetches
-// use the quota of each URL. A node that has sent nothing lately may be down, and is left to hedging.
+// leastLimited returns preferred, unless that node is rate-limited. It then returns the index of the node whose rate
+// limit ends first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently:
+// they may be down, and hedging will try them.
 func (c *Country) leastLimited(urls []string, preferred int) int {
 	best := preferred
 	if !c.Node(urls[best]).IsRateLimited() {
@@ -130,7 +133,7 @@ func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 		return false
 	}
 
-	// Short sleeps free the fetch's slot soon after its callers have left.
+	// Sleep in short steps, so that the fetch releases its slot soon after its callers give up.
 	for ; wait > 0; wait -= checkEvery {
 		if flight.Abandoned(ctx) || !sleep.For(ctx, min(wait, checkEvery)) {
 			return false

@@ -13,33 +13,35 @@ const (
 	retryBurst        = 16
 	responsesPerRetry = 10
 
-	// One retry in this time needs no token. It finds out whether the limit has ended, if all callers are waiting.
+	// One retry per interval needs no token. If all callers are waiting, that retry detects the end of the rate limit.
 	freeRetryEvery = time.Second
 
-	// After so many good responses in a row, the limit has probably ended. Each further one then earns a whole token.
+	// After this many consecutive successes, the rate limit has probably ended. Each further success then earns a whole
+	// token.
 	goodStreak = 16
 )
 
 type retryBudgetKey struct{}
 
-// WithRetryBudget returns a context whose requests need a token for each retry after a 429. It is for work that arrives however
-// slowly the registry responds. Lists and shared steps need no budget, because they have few requests under way.
+// WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps
+// arriving regardless of how slowly the registry responds. Batches and shared steps need no budget, because they have
+// few requests in flight.
 func WithRetryBudget(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retryBudgetKey{}, true)
 }
 
 func hasRetryBudget(ctx context.Context) bool { return ctx.Value(retryBudgetKey{}) != nil }
 
-// retryBudget is a token bucket for the retries of one country. The zero value is full.
+// retryBudget is a token bucket for the retries to one country. The zero value is full.
 //
-// The newest waiting request gets the next token. Under a lasting limit, the caller of the oldest is about to leave, so its response
-// would waste the quota.
+// The newest waiting request gets the next token (LIFO). Under a sustained rate limit, the oldest request's caller is
+// about to give up, so serving it would waste quota.
 type retryBudget struct {
 	mu        sync.Mutex
-	debt      int // in responses
-	streak    int // good responses since the last refusal
+	debt      int // used tokens, measured in the responses needed to refill them
+	streak    int // successful responses since the last 429
 	lastRetry time.Time
-	waiting   []chan struct{} // one for each request, oldest first; a value in it wakes that request
+	waiting   []chan struct{} // one channel per request, oldest first; a send wakes that request
 }
 
 // await takes a token. It returns false if ctx ends first, or if the request's callers leave.
@@ -106,7 +108,7 @@ func (b *retryBudget) take(wake chan struct{}) bool {
 	return true
 }
 
-// noteRefusal counts any 429.
+// noteRefusal records a 429, which ends the streak and its extra tokens.
 func (b *retryBudget) noteRefusal() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,7 +116,7 @@ func (b *retryBudget) noteRefusal() {
 	b.debt = max(0, b.debt)
 }
 
-// earn counts a good response.
+// earn credits the budget for a successful response.
 func (b *retryBudget) earn() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -127,14 +129,16 @@ func (b *retryBudget) earn() {
 	}
 }
 
-// refund returns the token of a retry that was not refused. So when a limit ends, each round trip frees more of the waiting requests.
+// refund returns the token of a retry that was not rate-limited. When a rate limit ends, each round trip therefore
+// releases more of the waiting requests.
 func (b *retryBudget) refund() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.repay(responsesPerRetry)
 }
 
-// repay lowers the debt. The bucket grows with a streak, until the next refusal. The caller holds b.mu.
+// repay reduces the debt. Each success in the current streak adds one token to the bucket's capacity, until the next
+// 429. The caller holds b.mu.
 func (b *retryBudget) repay(responses int) {
 	b.debt = max(-b.streak*responsesPerRetry, b.debt-responses)
 	b.wakeNewest()

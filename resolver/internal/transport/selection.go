@@ -21,8 +21,9 @@ const (
 // Attempt does the caller's work at urls[node]. It returns soon after ctx ends. Attempts at different nodes can overlap.
 type Attempt func(ctx context.Context, node int) Outcome
 
-// Try makes attempts at the nodes in turn, from urls[first] on. If an attempt is slow, the next one runs beside it, within a budget.
-// Try returns the node whose attempt has succeeded or was fatal, or -1. All attempts have ended by then.
+// Try tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the
+// next attempt runs in parallel. Try returns the index of the node whose attempt succeeded or failed fatally, or -1. It
+// waits for all attempts to end.
 func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
@@ -51,10 +52,11 @@ func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Att
 	return winner
 }
 
-// hangsAfter is how long a node must be silent to count as failed, even if no other node is known to be quicker.
+// hangsAfter is how long a node must be unresponsive to count as failed, even if no other node is known to be faster.
 const hangsAfter = 10 * time.Second
 
-// hangs reports whether leaving urls[i] is a failover, and not a guess. began is the start of the work that waits for it.
+// hangs reports whether urls[i] has probably failed, so that trying another node is a failover and needs no hedging
+// budget. began is when the caller started waiting for the node.
 func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 	silent := min(c.Node(urls[i]).activity.SilentFor(), time.Since(began))
 	if silent >= hangsAfter {

@@ -9,20 +9,22 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/silence"
 )
 
-// checkEvery is how often work that has become slow is examined again.
+// checkEvery is the polling interval for slow or waiting requests.
 const checkEvery = 100 * time.Millisecond
 
-// Sender is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a copy on another connection, and
-// returns the first whole response. The original stays alive, so a slow link loses nothing.
+// Sender is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a duplicate (a
+// copy) on another connection, and returns the first complete response. The original request keeps running, so no
+// progress is lost on a slow link.
 type Sender struct {
 	Node *Node
 	Next http.RoundTripper
 	Kind Kind
 
-	// Silence ends the request when the node has sent nothing for this long, to any request. 0 means no limit.
+	// Silence is an idle timeout. The request fails when the node has sent no data for any request for this long. 0
+	// means no limit.
 	Silence time.Duration
 
-	// MaxBytes is where a body is cut off. Bodies are buffered, because they can stall too.
+	// MaxBytes is the size at which a response body is truncated. Bodies are buffered, because they can stall too.
 	MaxBytes int64
 }
 
@@ -53,7 +55,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 type exchange struct {
 	sender   Sender
 	request  *http.Request
-	activity silence.Activity // progress that says nothing about the node's other requests
+	activity silence.Activity // progress of this request only, such as connection setup
 	ended    chan *transfer
 
 	original *transfer
@@ -63,7 +65,8 @@ type exchange struct {
 	claim    claim
 }
 
-// run returns the first transfer that decides the request, or else the original. All transfers have ended by then.
+// run returns the first transfer that gets a final response, or the original transfer if none does. It waits for all
+// transfers to end.
 func (x *exchange) run(ctx context.Context) *transfer {
 	x.original = x.start(ctx)
 	defer x.stop()
@@ -94,7 +97,7 @@ func (x *exchange) check(ctx context.Context) {
 	if original.at.After(progress) {
 		progress = original.at
 		if original.bytes > latest.bytes && !original.failed {
-			x.latest.cancel() // a second download would only slow it down
+			x.latest.cancel() // a second download would only slow down the original
 		}
 	}
 
@@ -113,8 +116,8 @@ func (x *exchange) check(ctx context.Context) {
 	x.start(ctx)
 }
 
-// copiesWereNeedless reports whether the original would have had its response too. At a slow node, a copy that wins has probably
-// only found a shorter queue.
+// copiesWereNeedless reports whether the original request would have succeeded without copies. That is always assumed
+// at a slow node, where a copy that wins has probably only found a shorter queue.
 func (x *exchange) copiesWereNeedless(result *transfer) bool {
 	if !result.decides() {
 		return false

@@ -19,7 +19,7 @@ import (
 // transfer sends a request once, reads the whole response, and records its progress.
 type transfer struct {
 	sender   Sender
-	activity *silence.Activity // of its exchange
+	activity *silence.Activity // shared by all transfers of the exchange
 	isCopy   bool
 	sent     time.Time
 	cancel   context.CancelFunc
@@ -35,7 +35,7 @@ type transfer struct {
 
 // progress is how far a transfer has come.
 type progress struct {
-	at     time.Time // of the last step
+	at     time.Time // time of the last progress
 	bytes  int
 	failed bool
 }
@@ -59,11 +59,11 @@ func (t *transfer) fail() {
 	t.progress.failed = true
 }
 
-// decides reports whether a transfer that has ended makes the others needless.
+// decides reports whether a finished transfer has a final response, so that the other transfers can be cancelled.
 func (t *transfer) decides() bool { return !t.status().failed }
 
 func (t *transfer) run(ctx context.Context, r *http.Request) {
-	defer func() { t.panicked = recover() }() // the caller's goroutine can handle it
+	defer func() { t.panicked = recover() }() // Sender.RoundTrip re-panics on the caller's goroutine
 
 	t.response, t.err = t.roundTrip(ctx, r)
 	if t.err != nil {
@@ -86,7 +86,7 @@ func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	defer response.Body.Close()
 	latency := time.Since(t.status().at)
 
-	fromNode := response.StatusCode < http.StatusInternalServerError // otherwise it may be a proxy's
+	fromNode := response.StatusCode < http.StatusInternalServerError // a 5xx response may come from a proxy
 	served := outbound.Succeeded(response) || isFinalRefusal(response)
 	if !served {
 		t.fail()
@@ -112,14 +112,15 @@ func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	return &whole, nil
 }
 
-// isFinalRefusal reports whether a node itself has refused a request, so that a copy would be refused too.
+// isFinalRefusal reports whether the node itself has rejected a request, so that it would reject a copy too. A 429 is
+// not final.
 func isFinalRefusal(response *http.Response) bool {
 	isProblem := strings.HasPrefix(response.Header.Get("Content-Type"), "application/problem+json")
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
 }
 
-// trace counts the steps of a new connection as progress. They say nothing about other requests, and a copy's TCP connection does
-// not even delay this request's timeout, because a kernel also connects to a process that hangs.
+// trace counts the steps of connection setup as progress of this request, but not of the node. A copy's DNS lookup and
+// TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process that hangs.
 func (t *transfer) trace() *httptrace.ClientTrace {
 	connecting := func() {
 		t.advance(0)
