@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file starts the reads of a command before it needs them. Each proof of an organisation waits for the registry's next
-// checkpoint, which takes seconds in a busy country. Meanwhile the command reads the passport, and connects to her vault.
+// This file prefetches the data that a command will need. Each proof of an organisation waits for the registry's next
+// checkpoint, which takes seconds in a busy country. Meanwhile the command reads the passport, and connects to the
+// holder's vault.
 
 // pending is a read that runs in the background.
 type pending[T any] struct {
@@ -39,7 +40,8 @@ func (p *pending[T]) wait(ctx context.Context) (none T, _ error) {
 	}
 }
 
-// OpenFor is Open for a command that answers a request. Call stop when the request is answered, also after an error.
+// OpenFor is like Open, but also prefetches the proofs and gate metadata that are needed to answer request r. Call stop
+// when the request has been handled, even after an error.
 func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
@@ -63,7 +65,8 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 		return nil, stop, err
 	}
 
-	// Only now is it known which strands are in force. A vault that she has left must not hear of her.
+	// The current strands are known only now. Gates are not contacted earlier, because a vault that the holder has left
+	// must not see the holder's activity.
 	for _, provider := range providersFor(r, rec.strands()) {
 		p.Consent.parties.beginProof(ctx, &running, provider)
 		p.Consent.gates.beginDiscovery(ctx, &running, provider)
@@ -71,14 +74,15 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 	return p, stop, nil
 }
 
-// keptStrands returns the strands in force by the kept proof, as far as the wallet directory has them.
+// keptStrands returns the strands that are current according to the cached proof, and that are stored in the wallet
+// directory.
 func (dev *Device) keptStrands() []registry.Disclosure {
 	kept := dev.keptRecord(dev.Owner.Passport)
 	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
 	return slices.DeleteFunc(all, func(d registry.Disclosure) bool { return !slices.Contains(kept.Strands, d.Digest) })
 }
 
-// keptRecord returns the last record in the kept proof of id, or an empty one.
+// keptRecord returns the latest record in the cached proof of id, or an empty record.
 func (dev *Device) keptRecord(id registry.ID) *registry.Record {
 	records := inventory.Records(dev.operationsInKeptProof(id))
 	if len(records) == 0 {
@@ -87,7 +91,8 @@ func (dev *Device) keptRecord(id registry.ID) *registry.Record {
 	return records[len(records)-1]
 }
 
-// providersFor returns the providers that an answer to the request will probably ask. A sign-in looks for a grant at each vault.
+// providersFor returns the providers that will probably be contacted to answer the request. A sign-in searches every
+// vault for an existing grant.
 func providersFor(r *grant.Request, strands []registry.Disclosure) (ids []registry.ID) {
 	if r.SignInAlone() {
 		return nil
@@ -100,16 +105,16 @@ func providersFor(r *grant.Request, strands []registry.Disclosure) (ids []regist
 	return unique(ids)
 }
 
-// beginProof starts the proof of an organisation, unless that has begun.
+// beginProof starts fetching an organisation's proof in the background, unless that has already started.
 func (ps *parties) beginProof(ctx context.Context, running *sync.WaitGroup, id registry.ID) {
 	if ps.proving[id] != nil {
 		return
 	}
-	at := ps.device.Client // record.open may replace it meanwhile
+	at := ps.device.Client // copied, because record.open may replace Client concurrently
 	ps.proving[id] = begin(running, func() (grant.Party, error) { return ps.prove(ctx, at, id) })
 }
 
-// awaitProof returns the result of beginProof, once. Without that, it calls prove.
+// awaitProof waits for the fetch that beginProof started, and consumes its result. If none was started, it calls prove.
 func (ps *parties) awaitProof(ctx context.Context, id registry.ID) (grant.Party, error) {
 	proof := ps.proving[id]
 	if proof == nil {
@@ -119,13 +124,14 @@ func (ps *parties) awaitProof(ctx context.Context, id registry.ID) (grant.Party,
 	return proof.wait(ctx)
 }
 
-// gateAt names a gate by its provider and that provider's first endpoint.
+// gateAt identifies a gate by its provider and the provider's first endpoint.
 type gateAt struct {
 	provider registry.ID
 	endpoint string
 }
 
-// beginDiscovery reads the public metadata of a gate, at the endpoint in the provider's kept proof.
+// beginDiscovery starts fetching a gate's public metadata in the background, from the endpoint in the provider's cached
+// proof.
 func (gs *gates) beginDiscovery(ctx context.Context, running *sync.WaitGroup, provider registry.ID) {
 	kept := gs.device.keptRecord(provider)
 	transport, err := gs.transport(provider)
@@ -137,7 +143,8 @@ func (gs *gates) beginDiscovery(ctx context.Context, running *sync.WaitGroup, pr
 	gs.discovering[at] = begin(running, func() (*vault.Gate, error) { return vault.Discover(ctx, provider, kept, transport) })
 }
 
-// discover returns a provider's gate. The result of beginDiscovery serves once, if the proved record has the same endpoint.
+// discover returns a provider's gate. It consumes the result of beginDiscovery if the proved record has the same
+// endpoint. Otherwise it fetches the metadata.
 func (gs *gates) discover(ctx context.Context, provider registry.ID, proved grant.Party) (*vault.Gate, error) {
 	if proved.Record != nil && len(proved.Record.Endpoints) > 0 {
 		at := gateAt{provider, proved.Record.Endpoints[0].URL}

@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// deposits hands new grants to their gates. It notes each in unanswered/NAME.json before it is sent, until a command has told
-// her the result. So a repeated yes sends the same grant, and a no or another choice ends it.
+// deposits sends new grants to their gates. It records each grant in unanswered/NAME.json before sending it, and keeps
+// that note until a command has reported the result. If the response is lost, approving again resends the same grant,
+// and declining or choosing differently revokes it.
 type deposits struct {
 	device      *Device
 	store       *grantStore
@@ -30,17 +31,18 @@ type depositNote struct {
 	Sent  time.Time `json:"sent"`
 }
 
-// inFlight is how long a deposit may still reach its gate. The token that it was sent with expires sooner.
+// inFlight is how long after sending a deposit may still reach its gate. The deposit's access token expires sooner than
+// that.
 const inFlight = 15 * time.Minute
 
 func (ds *deposits) path(name string) string {
 	return walletdir.Path(ds.device.Wallet.Dir, "unanswered", name)
 }
 
-// told forgets the note of a grant, which may be nil.
+// told deletes a grant's note once its outcome is known. g may be nil.
 func (ds *deposits) told(g *Grant) {
 	if g != nil {
-		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have none
+		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have no note
 	}
 }
 
@@ -60,7 +62,8 @@ func sameAnswer(a, b *grant.Content) bool {
 	return sameParties && sameRequest && sameTerms
 }
 
-// unanswered returns the noted grants for the question of c that their gates have, or may still get.
+// unanswered returns the unconfirmed grants for the same request as c that their gates have received, or may still
+// receive.
 func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
 	entries, err := hostfs.ReadDir(ds.path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +86,8 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		if !sameQuestion(&g.grant.Content, c) {
 			continue
 		}
-		// Without a strand at its vault, the grant allows nothing. That vault may be gone for good.
+		// A grant allows nothing if the passport has no strand at its vault. Skip that vault, which may be permanently
+		// gone.
 		if !slices.Contains(ds.store.record.providers(), g.Provider) {
 			continue
 		}
@@ -103,7 +107,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 	return list, nil
 }
 
-// withdraw revokes what an unanswered yes to the question of c has given.
+// withdraw revokes the unconfirmed grants for the same request as c.
 func (ds *deposits) withdraw(ctx context.Context, c *grant.Content) error {
 	earlier, err := ds.unanswered(ctx, c)
 	if err != nil {
@@ -123,7 +127,8 @@ func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 	return nil
 }
 
-// give deposits a grant that was just signed, and returns it. If an earlier one says the same, that takes its place.
+// give deposits a newly signed grant, and returns it. If an equivalent grant is already live or in flight, give uses
+// that grant instead.
 func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	want := &g.grant.Content
 	key := g.key

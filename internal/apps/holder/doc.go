@@ -1,34 +1,44 @@
-// Package holder is what the owner of a passport does with her vaults and her grants. It knows no command and no flag. Its
-// errors and warnings carry tags (package errtag), and the program adds the way out.
+// Package holder implements a passport holder's operations on vaults and
+// grants. It is independent of commands and flags. Its errors and warnings
+// carry tags (package errtag), from which the program adds a hint.
 //
 // A Device opens a Passport, whose parts do the work. Calls go only downwards:
 //
 //	Closing, Rescues                close the passport; leave a vault that has shut down
-//	Moves, Coalitions, Recovery     other work of several steps
+//	Moves, Coalitions, Recovery     other multi-step operations
 //	Exports                         write a copy of all strands
 //	Successors, Consent             sign grants
-//	Links, Trash, Vaults            her strands and what is in them
+//	Links, Trash, Vaults            manage strands and their files
 //	Revocations, Grants, Receipts   end, list and verify grants
-//	grantStore, gates               the kept grants; her sessions at gates
-//	parties, record                 what is proved of organisations, and of her passport
-//	Device                          the wallet directory, its keys, and the program around it
+//	grantStore, gates               saved grants; sessions at gates
+//	parties, record                 verified records of organisations and of the passport
+//	Device                          the wallet directory, its keys, and the calling program
 //
-// Work that has several steps asks the registry and the gates which step is next, so it can be interrupted and
-// begun again. Nothing that a gate says is signed or shown before it is verified against a proved record.
+// A multi-step operation derives its next step from the state of the registry
+// and the gates, so it can be interrupted and restarted. Data from a gate is
+// verified against a proved record before it is signed or shown.
+//
+// A place is a strand's folder at one vault. A successor is a grant that
+// replaces another. An ending receipt is a gate's signed record that a grant
+// has ended. An older gate runs a release that lacks the feature in question.
+// An upstream server is external storage behind a gate.
 //
 // The subpackages need no opened passport. lifecycle has the rules for a grant's status and its successors.
 //
-// Beside what wallet.Dir describes, the wallet directory has these files. Each has a version (package walletdir).
+// In addition to the files of wallet.Dir, the wallet directory has these. Each has a version (package walletdir).
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
 //	grants/NAME.json   a grant with its receipts and its company's name; NAME.unreadable if a newer release has signed it
-//	unanswered/        a file for each grant that was sent, until she has been told the result
-//	gates.json         the providers whose gates have answered
-//	moves/ID.json      the two places of a moving strand, and what was copied; an earlier gate notes neither
-//	wishes.json        what she looks for among offers (package wishes)
+//	unanswered/        a file for each grant that was sent, until its result has been reported
+//	gates.json         the providers whose gates have responded
+//	moves/ID.json      a moving strand's two folders and the copied files; an older gate stores neither
+//	left.json          the folders that strands have left in a move from a copy
+//	copy.json          the last export, and hashes of the names of files deleted on this device
+//	undeletes/         a file for each restore of a single version, until the gate has responded
+//	wishes.json        the holder's search criteria for offers (package wishes)
 //	passports/ID.json  the last operation that was sent for a passport, and where to (package passports)
-//	decoys/ID.json     digests of other keys that she has said are no strands (package inventory)
-//	checks/ID.json     what she was told after checks, and since when they fail (package monitor)
+//	decoys/ID.json     other keys' digests that the holder has confirmed to be decoys (package inventory)
+//	checks/ID.json     the notices sent after checks, and since when checks have failed (package monitor)
 //
 // Start reading at device.go.
 package holder

@@ -19,11 +19,11 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Copy describes a copy that was written.
+// Copy summarises an exported copy of the holder's data.
 type Copy struct {
 	File    string    `json:"file"`
 	Made    time.Time `json:"made"`
-	Whole   bool      `json:"whole"` // every vault has answered, and every file was read
+	Whole   bool      `json:"whole"` // every vault responded, and every file was read
 	Strands int       `json:"strands"`
 	Files   int       `json:"files"`
 	Bytes   int64     `json:"bytes"`
@@ -35,7 +35,7 @@ type copyNote struct {
 	V    int   `json:"v"`
 	Last *Copy `json:"last"`
 
-	Deleted map[string]time.Time `json:"deleted,omitempty"` // when this device has deleted a file, by fileKey
+	Deleted map[string]time.Time `json:"deleted,omitempty"` // fileKey -> time at which this device deleted the file
 }
 
 func copyNotePath(dir wallet.Dir) string { return walletdir.Path(dir, "copy.json") }
@@ -54,7 +54,7 @@ func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
 	return note, err
 }
 
-// Age says in words how long ago a copy was made.
+// Age describes how long ago a copy was made.
 func Age(made, now time.Time) string {
 	switch days := int(now.Sub(made).Hours() / 24); {
 	case days < 1:
@@ -76,30 +76,31 @@ type Exports struct {
 	grants   *Grants
 	trash    *Trash
 
-	// Progress is told how many bytes of a strand are copied. It may be nil.
+	// Progress is called with the number of bytes of a strand copied so far. It may be nil.
 	Progress func(strand string, copied, total int64)
 }
 
-// source is a place that goes into a copy, and the strand's name there.
+// source is a vault folder to export, and the strand name to use for it in the copy.
 type source struct {
 	registry.Strand
 	as string
 }
 
-// export is one copy in the making.
+// export is an export in progress.
 type export struct {
 	*copyfile.Writer
 	path string
-	gaps error // why the copy is not whole
+	gaps error // why the copy is incomplete
 
-	failed error // the first of those gaps that another attempt may not have
+	failed error // the first gap that may be temporary, so that a retry could fill it
 
-	optional bool // no later step needs the copy
+	optional bool // no later step, such as a deletion, depends on the copy
 }
 
-// Export writes a copy of all strands to path. A dead vault or a damaged file stops none of the others. If the copy at path
-// has something that a vault seems to have lost, the new one gets another name. Both are errors that come with a result.
-// There is no result if the new copy is not whole, and has only a part of the one at path.
+// Export writes a copy of all strands to path. It continues after an unreachable vault or a corrupt file. If the
+// existing copy at path has data that a vault seems to have lost, the new copy is saved under another name. In these
+// cases, Export returns both a result and an error. It discards the new copy, and returns no result, if that copy is
+// incomplete and has only a subset of the existing one.
 func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	e, err := ex.begin(path)
 	if err != nil {
@@ -127,7 +128,7 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	return made, nil
 }
 
-// begin refuses a path that has anything but a copy of her passport.
+// begin starts an export. It fails if path exists and is not a copy of this passport.
 func (ex *Exports) begin(path string) (e *export, err error) {
 	e = &export{path: path}
 	if older, err := ex.openOlder(path); err == nil {
@@ -156,13 +157,13 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	}
 
 	made := &Copy{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
-	made.File, _ = filepath.Abs(e.path)           // the file is there, so the working directory is too
+	made.File, _ = filepath.Abs(e.path)           // cannot fail: the file was just written, so the working directory exists
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
 	for _, s := range e.Strands {
 		for _, f := range s.Files {
 			made.Files++
 			made.Bytes += f.Size
-			delete(note.Deleted, fileKey(s.Strand, f.Name)) // she has stored it again
+			delete(note.Deleted, fileKey(s.Strand, f.Name)) // the file exists again, so forget its deletion
 		}
 	}
 
@@ -178,7 +179,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	return made, nil
 }
 
-// addStrand copies a place. What the vault fails at becomes a gap. The error is one of this machine.
+// addStrand copies a vault folder. Vault failures are recorded in e.gaps. It returns only local errors.
 func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error {
 	s := &copyfile.Strand{Strand: from.Strand}
 	s.ID = from.as
@@ -199,8 +200,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 		total += f.Size
 	}
 
-	var failed error // the first failure that a repeat may not meet
-	var silent error // the vault has stopped answering
+	var failed error // the first failure that may be temporary
+	var silent error // set once the vault has stopped responding
 	for _, f := range files {
 		unread := silent
 		if silent == nil {
@@ -232,7 +233,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	return nil
 }
 
-// list returns the files of a place, and counts the names that its vault cannot pass on.
+// list returns the files in a vault folder, and the number of entries that the vault omitted because of unsupported
+// names.
 func (ex *Exports) list(ctx context.Context, at registry.Strand,
 	s *copyfile.Strand) (place folder, files []vault.Item, omitted int, err error) {
 	place, err = ex.gates.folder(ctx, at)
@@ -247,7 +249,7 @@ func (ex *Exports) list(ctx context.Context, at registry.Strand,
 	return place, files, omitted, err
 }
 
-// addFile copies one file. unread is a failure of the vault, and err one of this machine.
+// addFile copies one file. unread is an error from the vault, and err is a local error.
 func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, from folder, f vault.Item) (unread, err error) {
 	answer, unread := from.open(ctx, f)
 	if unread != nil {
@@ -264,7 +266,7 @@ func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, f
 	return nil, err
 }
 
-// addGrants adds all grants that her vaults list or the wallet keeps, with their receipts.
+// addGrants adds all grants that the vaults list or the wallet has saved, with their receipts.
 func (ex *Exports) addGrants(ctx context.Context, e *export) error {
 	if err := ex.store.open(); err != nil {
 		return err
@@ -300,7 +302,7 @@ func (ex *Exports) addGrants(ctx context.Context, e *export) error {
 	return nil
 }
 
-// someOf names the first few of a list of files.
+// someOf formats the first ten names, and the number of remaining ones.
 func someOf(names []string) string {
 	const few = 10
 	if len(names) > few {

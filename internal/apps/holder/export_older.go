@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// openOlder opens the copy at path. The error is fs.ErrNotExist if the name is free.
+// openOlder opens the existing copy at path. The error is fs.ErrNotExist if there is no such file.
 func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 	if _, err := os.Lstat(path); err != nil {
 		return nil, fs.ErrNotExist
@@ -32,13 +32,14 @@ func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 	return nil, invalid("%s exists and is not a readable copy of your passport, so it is not written over: name another file", path)
 }
 
-// commit gives the copy its name. What an older copy has stays, unless she is known to have deleted or overwritten it. If there
-// is a sign of a loss, the older copy keeps its name, and e.path changes. An optional copy with gaps must add something.
+// commit moves the new copy to its final name. Data that only the older copy has is preserved, unless the holder is
+// known to have deleted or overwritten it. If there is evidence of data loss, the older copy keeps its name, and e.path
+// changes. An incomplete optional copy is discarded if it has only a subset of the older copy.
 func (ex *Exports) commit(ctx context.Context, e *export) error {
 	var lack copyfile.Lack
-	var replaced string // the file with all that the new copy lacks
+	var replaced string // the archive of the older files that the new copy lacks
 	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.Verdict, error) {
-		older, err := ex.openOlder(e.path) // anew, since another export may have ended meanwhile
+		older, err := ex.openOlder(e.path) // reopen it, since another export may have finished in the meantime
 		if errors.Is(err, fs.ErrNotExist) {
 			return outfile.Verdict{Existing: outfile.Refuse}, nil
 		}
@@ -58,7 +59,7 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 			return outfile.Verdict{Existing: outfile.Keep, Time: e.Made}, nil
 		case lack.What != "":
 			if some := written.Replaced(older, deleted); some != nil {
-				if saved, err := older.SaveReplaced(ctx, e.path, some); err == nil { // or else the whole copy stays
+				if saved, err := older.SaveReplaced(ctx, e.path, some); err == nil { // on failure, keep the whole older copy
 					replaced = saved
 					break
 				}
@@ -85,11 +86,12 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 	return err
 }
 
-// deletedSince returns a function that reports whether she has deleted or overwritten a file of the copy that was made at
-// this time. The evidence is this device's note, or that version among the deleted files of the strand's vaults.
+// deletedSince returns a function that reports whether the holder has deleted or overwritten a file of an older copy.
+// made is that copy's time. The function checks this device's deletion notes, and looks for the file's version among
+// the deleted files at the strand's vaults.
 func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
-	note, _ := readCopyNote(ex.device.Wallet.Dir) // without evidence the older copy stays
+	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe
 	trash := map[string]map[string][]Deleted{}    // by strand and name
 	return func(s *copyfile.Strand, f copyfile.File) bool {
 		if at, noted := note.Deleted[fileKey(s.Strand, f.Name)]; noted && at.After(made) {
@@ -105,7 +107,7 @@ func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 		}
 
 		return slices.ContainsFunc(trash[s.ID][f.Name], func(d Deleted) bool {
-			if d.SHA256 == "" { // an earlier gate
+			if d.SHA256 == "" { // an older gate reports no digest
 				return d.Size == f.Size && !d.Deleted.Deleted.Before(made)
 			}
 			return d.SHA256 == f.SHA256 && !d.Deleted.Deleted.Before(f.Stored)
@@ -113,16 +115,17 @@ func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 	}
 }
 
-// fileKey stands for a file of a place in the wallet directory, which keeps no names of deleted files.
+// fileKey returns a hash that identifies a vault file, so that the wallet directory does not keep the names of deleted
+// files.
 func fileKey(s registry.Strand, name string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%s %s %s", s.Provider, s.Path, norm.NFC.String(name))))
 }
 
-// maxNotedDeletions bounds copy.json.
+// maxNotedDeletions limits the size of copy.json.
 const maxNotedDeletions = 5000
 
-// noteDeletion tells the next export that she has deleted a file. A vault forgets that after four days, or at once.
-// Without the note, an older copy stays needlessly, so a failure is not reported.
+// noteDeletion records a file's deletion for the next export, since a vault forgets a deletion after four days, or
+// immediately. It ignores errors: without the note, the export only keeps an older copy unnecessarily.
 func noteDeletion(dev *Device, s registry.Strand, name string) {
 	note, err := readCopyNote(dev.Wallet.Dir)
 	if err != nil || note.Last == nil {

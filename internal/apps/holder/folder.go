@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// folder is one place of a strand, with her session at its gate.
+// folder is a strand's folder at one vault (a place), with the holder's session at that vault's gate.
 type folder struct {
 	*vault.Session
 	strand, path string
@@ -29,12 +29,13 @@ func (gs *gates) folder(ctx context.Context, s registry.Strand) (folder, error) 
 
 func (f folder) keepsMoves() bool { return f.Gate.Has(vault.FeatureMoves) }
 
-// keepsNoDeleted reports whether a gate says that a deletion is final. An earlier gate does not say.
+// keepsNoDeleted reports whether a gate declares that deletions are permanent. It is false for an older gate, which
+// declares nothing.
 func keepsNoDeleted(s *vault.Session) bool {
 	return s.Gate.Has(vault.FeatureMoves) && !s.Gate.Has(vault.FeatureDeleted)
 }
 
-// place returns what the gate says of the place.
+// place returns the gate's metadata for the folder.
 func (f folder) place(ctx context.Context) (_ vault.Place, exists bool, _ error) {
 	places, err := f.Places(ctx)
 	for _, p := range places {
@@ -45,7 +46,7 @@ func (f folder) place(ctx context.Context) (_ vault.Place, exists bool, _ error)
 	return vault.Place{}, false, err
 }
 
-// deletedPlace finds the place among what its vault can bring back.
+// deletedPlace looks for the folder in its vault's trash.
 func (f folder) deletedPlace(ctx context.Context) (_ vault.Deleted, found bool, _ error) {
 	all, err := f.Deleted(ctx)
 	for _, d := range all {
@@ -56,7 +57,7 @@ func (f folder) deletedPlace(ctx context.Context) (_ vault.Deleted, found bool, 
 	return vault.Deleted{}, false, err
 }
 
-// deletedFiles returns the deleted versions of the place's files by name, oldest first.
+// deletedFiles returns the deleted versions of the folder's files by name, oldest first.
 func (f folder) deletedFiles(ctx context.Context) (map[string][]vault.Deleted, error) {
 	all, err := f.Deleted(ctx)
 	if err != nil {
@@ -71,20 +72,20 @@ func (f folder) deletedFiles(ctx context.Context) (map[string][]vault.Deleted, e
 	return versions, nil
 }
 
-// reopenIfWritten brings the place back if it was deleted with another size than was compared. An earlier gate cannot
-// freeze a place, so an upload can end between the comparison and the deletion.
+// reopenIfWritten restores the deleted folder if its size at deletion differs from the size that was compared. An older
+// gate cannot freeze a folder, so an upload can complete between the comparison and the deletion.
 func (f folder) reopenIfWritten(ctx context.Context, compared int64) (late bool, _ error) {
 	if f.keepsMoves() {
 		return false, nil
 	}
 	d, _, err := f.deletedPlace(ctx)
-	if d.Size == 0 || d.Size == compared { // 0 with an upstream
+	if d.Size == 0 || d.Size == compared { // the size is 0 if the gate uses an upstream server
 		return false, err
 	}
 	return true, f.Undelete(ctx, d.ID)
 }
 
-// files lists the place. It refuses a list that is not whole, since a move ends with a deletion.
+// files lists the folder. It fails if the listing is incomplete, because a move ends by deleting the folder.
 func (f folder) files(ctx context.Context) ([]vault.Item, error) {
 	files, omitted, err := f.Walk(ctx, f.path)
 	if err == nil && omitted > 0 {
@@ -96,7 +97,8 @@ func (f folder) files(ctx context.Context) ([]vault.Item, error) {
 	return files, err
 }
 
-// lossy reports whether the gate says that it may have lost files: one of these is damaged, or its store has gone back.
+// lossy reports whether the gate may have lost files: one of the given files is corrupt, or the gate's storage was
+// rolled back.
 func (f folder) lossy(ctx context.Context, files []vault.Item) (bool, error) {
 	if slices.ContainsFunc(files, func(file vault.Item) bool { return file.Damaged }) {
 		return true, nil
@@ -105,7 +107,8 @@ func (f folder) lossy(ctx context.Context, files []vault.Item) (bool, error) {
 	return len(all.Lost) > 0, err
 }
 
-// mayLack is lossy for the whole list of a place. An upstream whose disk is not mounted lists nothing.
+// mayLack is like lossy, for a folder's full listing. It also distrusts an empty listing from an upstream server, whose
+// disk may not be mounted.
 func (f folder) mayLack(ctx context.Context, files []vault.Item) (bool, error) {
 	if len(files) == 0 && keepsNoDeleted(f.Session) {
 		return true, nil
@@ -113,7 +116,7 @@ func (f folder) mayLack(ctx context.Context, files []vault.Item) (bool, error) {
 	return f.lossy(ctx, files)
 }
 
-// room returns what another vault needs for the files.
+// room returns the capacity that another vault needs to store the folder's files.
 func (f folder) room(ctx context.Context) (r vault.Room, _ error) {
 	files, err := f.files(ctx)
 	for _, file := range files {
@@ -124,7 +127,8 @@ func (f folder) room(ctx context.Context) (r vault.Room, _ error) {
 	return r, err
 }
 
-// open opens a listed file. It fails with Damaged if the file is shorter than listed, which an earlier gate lets pass.
+// open opens a listed file. It fails with Damaged if the file is shorter than its listed size, which an older gate does
+// not check.
 func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, error) {
 	answer, err := f.Get(ctx, f.path, file.Name)
 	if err != nil {
@@ -140,8 +144,9 @@ func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, erro
 	return answer, nil
 }
 
-// lost reports whether the error of a read means that the file is damaged or missing. An earlier gate answers with an
-// internal error, as it does when its storage is down. So it must serve another file, and then fail at this one again.
+// lost reports whether the read error unread means that the file is corrupt or missing. An older gate returns the same
+// internal error for such a file as for a storage outage. To tell them apart, lost checks that the gate can serve
+// another file, and that this file then fails again.
 func (f folder) lost(ctx context.Context, unread error, file vault.Item, all []vault.Item) bool {
 	try := func(name string) error {
 		answer, err := f.Get(ctx, f.path, name)
@@ -178,8 +183,8 @@ func (f folder) digest(ctx context.Context, file vault.Item) (string, error) {
 	return hex.EncodeToString(hash.Sum(nil)), err
 }
 
-// store stores the body of an answer as a file, and returns its SHA-256. It closes the body. Its error is Damaged
-// only if the answer's file is.
+// store uploads a response's body as a file, and returns its SHA-256. It closes the body. The error is Damaged only if
+// the source file is corrupt.
 func (f folder) store(ctx context.Context, name string, from *http.Response, u vault.Upload) (string, error) {
 	defer from.Body.Close()
 	hash := sha256.New()
@@ -208,8 +213,8 @@ func (f folder) store(ctx context.Context, name string, from *http.Response, u v
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// failedReader keeps the error of a reader, which a transport would hide. It holds back the bytes that come with an
-// error, so that no server takes the upload for a whole one.
+// failedReader records a reader's error, which an HTTP transport would hide. It discards any bytes returned with the
+// error, so that the server cannot mistake the upload for a complete one.
 type failedReader struct {
 	io.Reader
 	err atomic.Pointer[error] // a transport reads in its own goroutine

@@ -14,59 +14,60 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Grant is a grant that a key of her passport has signed.
+// Grant is a grant signed by one of the passport's keys.
 type Grant struct {
 	Name     grant.Name  `json:"name"`
 	Status   string      `json:"status"`
 	Grantee  registry.ID `json:"grantee"`
-	Company  string      `json:"company"` // the grantee's name in the registry, when the wallet first saw it
+	Company  string      `json:"company"` // the company's registered name when the wallet first saw the grant
 	Provider registry.ID `json:"provider"`
 	Vault    string      `json:"vault"`   // the provider's name in the registry
-	Strands  []string    `json:"strands"` // their names; the path of one that the wallet does not know
+	Strands  []string    `json:"strands"` // strand names, or the path of a strand that the wallet does not know
 	Issued   time.Time   `json:"issued,omitzero"`
 	Expires  time.Time   `json:"expires,omitzero"` // zero, like Issued, for an opaque grant
 	Replaces grant.Name  `json:"replaces,omitzero"`
 	Shapes   []string    `json:"shapes,omitempty"`
 	Since    string      `json:"since,omitzero"`
 	grant.Words
-	Shows []string `json:"shows,omitempty"` // its links, in words
+	Shows []string `json:"shows,omitempty"` // descriptions of its identity links
 	Text  string   `json:"grant"`
 
-	Remaining []grant.Name `json:"remaining,omitempty"` // after a revocation: the grants that its company still has
+	Remaining []grant.Name `json:"remaining,omitempty"` // after a revocation: the company's remaining grants
 
 	grant    *grant.Grant
-	key      jws.Multikey // that has signed it
-	held     string       // as lifecycle.Facts.Held
+	key      jws.Multikey // the key that signed it
+	held     string       // the status that the vault reports: see lifecycle.Facts.Held
 	dropped  bool
-	revoking bool             // this device has begun to revoke it, in this command or in one that got no answer
+	revoking bool             // this device has started revoking it, in this command or in an earlier one that got no response
 	renewals []depositNote    // successors that this device has sent to the same vault
-	asked    *string          // the first month of the request that she answered, "" for all; nil if this device has not noted it
-	movable  bool             // another vault would take a successor
-	receipts []*grant.Receipt // verified, in the order of seq; unless loaded, only the endings and the new ones
+	asked    *string          // first month of the approved request; "" for all months; nil if not recorded on this device
+	movable  bool             // another vault would accept a successor
+	receipts []*grant.Receipt // verified and sorted by seq; unless loaded is set, only ending receipts and new ones
 	loaded   bool
-	void     []grant.Name // of receipts that its vault has sent, and whose signatures do not count
+	void     []grant.Name // IDs of the receipts from its vault that have invalid signatures
 
-	unreadable bool   // grant has at most an outline: see grant_unreadable.go
-	suffix     string // of its file; empty means ".json"
+	unreadable bool   // the field grant holds at most an outline: see grant_unreadable.go
+	suffix     string // its file's extension; empty means ".json"
 }
 
-// expired reports whether the grant's life is known to be over.
+// expired reports whether the grant is known to have expired.
 func (g *Grant) expired(now time.Time) bool { return !g.opaque() && !now.Before(g.Expires) }
 
-// Ended reports whether the grant has ended for good.
+// Ended reports whether the grant has ended permanently.
 func (g *Grant) Ended() bool {
 	return g.end() != nil || lifecycle.Final(g.Status)
 }
 
-// revoked reports whether she or the company has ended the grant without a successor.
+// revoked reports whether the holder or the company has ended the grant without a successor.
 func (g *Grant) revoked() bool {
 	return g.dropped || g.unsettled() || g.end() != nil && g.end().Event != grant.EventReplaced
 }
 
-// unsettled reports whether a revocation of the grant still waits for its receipt.
+// unsettled reports whether the grant's revocation has started, but has no receipt yet.
 func (g *Grant) unsettled() bool { return g.revoking && g.end() == nil && !g.dropped }
 
-// checkReissuable refuses to give new life to a grant that she has tried to revoke, or that is unreadable.
+// checkReissuable returns an error if the grant must not be reissued, because its revocation has started or it is
+// unreadable.
 func (g *Grant) checkReissuable() error {
 	if g.unsettled() {
 		return registry.Errorf(registry.Conflict, "grant %s cannot be reissued, because you started to revoke it: "+
@@ -75,7 +76,7 @@ func (g *Grant) checkReissuable() error {
 	return g.checkReadable()
 }
 
-// atGate reports whether the vault may still allow something under the grant, now or later.
+// atGate reports whether the vault may still honour the grant, now or later.
 func (g *Grant) atGate() bool {
 	return g.held == vault.Live || g.held == string(grant.Paused) || g.held == lifecycle.Unconfirmed
 }
@@ -95,14 +96,14 @@ func (g *Grant) end() *grant.Receipt {
 	return nil
 }
 
-// placeOf returns where a receipt stands in g.receipts, or would stand.
+// placeOf returns a receipt's index in g.receipts, or the index at which to insert it.
 func (g *Grant) placeOf(r *grant.Receipt) (at int, found bool) {
 	return slices.BinarySearchFunc(g.receipts, r, func(a, b *grant.Receipt) int {
 		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Name, b.Name))
 	})
 }
 
-// ending returns the content of end, or nil.
+// ending returns the content of the receipt that ended the grant, or nil.
 func (g *Grant) ending() *grant.ReceiptContent {
 	if r := g.end(); r != nil {
 		return &r.ReceiptContent
@@ -110,7 +111,7 @@ func (g *Grant) ending() *grant.ReceiptContent {
 	return nil
 }
 
-// successorsIn returns the grants of a list that replace g, also in the form that package lifecycle takes.
+// successorsIn returns the grants in list that replace g, both by ID and in the form that package lifecycle uses.
 func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, successors []lifecycle.Successor) {
 	byName = map[grant.Name]*Grant{}
 	for _, next := range list {
@@ -123,7 +124,7 @@ func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, succe
 	return byName, successors
 }
 
-// Lines returns the grant in words.
+// Lines describes the grant for the user.
 func (g *Grant) Lines() []string {
 	if g.unreadable {
 		return []string{fmt.Sprintf("Grant %s to %s, at %s", g.Name, g.Company, g.Vault),

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// grantStore keeps her grants with their receipts in the wallet directory. It reads each grant once, so a command has one
-// Grant for each. Of the receipts it reads only the endings, until loadReceipts is called.
+// grantStore stores grants and their receipts in the wallet directory. It reads each grant once, so a command has a
+// single Grant value per grant. It loads only the receipts that end a grant, until loadReceipts is called.
 type grantStore struct {
 	device  *Device
 	record  *record
@@ -29,7 +29,7 @@ type grantStore struct {
 	opened     bool
 	list       []*Grant
 	byName     map[grant.Name]*Grant
-	successors map[grant.Name][]*Grant // by the grant that they replace
+	successors map[grant.Name][]*Grant // keyed by the ID of the grant that they replace
 }
 
 // grantFile is the content of grants/NAME.json.
@@ -73,8 +73,8 @@ func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return err
 }
 
-// parse verifies that a key of her passport has signed a grant. Otherwise a vault could make one up, and have
-// her sign its successor. The result may be unreadable.
+// parse parses a grant, and verifies that one of the passport's keys signed it. Otherwise a vault could forge a grant,
+// and trick the holder into signing its successor. The result may be an unreadable grant (see grant_unreadable.go).
 func (st *grantStore) parse(text string) (*Grant, error) {
 	g, err := grant.Parse(text)
 	if err != nil {
@@ -94,7 +94,8 @@ func (st *grantStore) parse(text string) (*Grant, error) {
 	return nil, registry.Errorf(registry.BadSignature, "no key of your passport has signed grant %s", g.Name)
 }
 
-// open reads the grants in the wallet directory, unless it has. list, byName and successors need it.
+// open loads the grants from the wallet directory, if they are not loaded yet. Call it before using list, byName or
+// successors.
 func (st *grantStore) open() error {
 	if st.opened {
 		return nil
@@ -136,8 +137,8 @@ func (st *grantStore) open() error {
 	return nil
 }
 
-// add takes a grant that is new in a vault's list. An opaque one stays out of byName, where its unverified name could hide a
-// grant at another vault.
+// add adds a new grant from a vault's listing. An opaque grant is not added to byName, where its unverified ID could
+// shadow a grant at another vault.
 func (st *grantStore) add(g *Grant) {
 	if g.opaque() {
 		st.list = append(st.list, g)
@@ -162,7 +163,7 @@ func (st *grantStore) path(g *Grant) string {
 	return walletdir.Path(st.device.Wallet.Dir, "grants", string(g.Name)+cmp.Or(g.suffix, ".json"))
 }
 
-// loadReceipts gives a grant all its kept receipts.
+// loadReceipts loads all of a grant's saved receipts.
 func (st *grantStore) loadReceipts(g *Grant) error {
 	if g.loaded || g.opaque() {
 		return nil
@@ -186,7 +187,7 @@ func (st *grantStore) loadReceipts(g *Grant) error {
 	return nil
 }
 
-// keep writes a grant to the wallet directory. The vault has it too, so a failure is only reported.
+// keep saves a grant in the wallet directory. A failure is only a warning, since the vault has the grant too.
 func (st *grantStore) keep(g *Grant) {
 	if err := st.write(g); err != nil {
 		st.device.say("WARNING: grant %s and its receipts were not saved on this machine: %v", g.Name, err)
@@ -199,7 +200,7 @@ func (st *grantStore) write(g *Grant) error {
 	}
 	st.index(g)
 
-	whole := *g // so that the receipts of many grants are not in memory at once
+	whole := *g // load into a copy, so that the receipts of many grants are not in memory at once
 	whole.receipts = slices.Clone(g.receipts)
 	if err := st.loadReceipts(&whole); err != nil {
 		return err

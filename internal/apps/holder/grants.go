@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Grants lists and finds her grants, and tells how each stands.
+// Grants lists and searches the holder's grants, and determines their status.
 type Grants struct {
 	device   *Device
 	record   *record
@@ -25,7 +25,7 @@ type Grants struct {
 	former   *formerPlaces
 
 	listed    map[registry.ID]bool // the vaults that have listed their grants during this command
-	movedFrom []registry.ID        // the vaults that their places have come from
+	movedFrom []registry.ID        // the vaults that the listed folders were moved from
 	latest    listing
 }
 
@@ -35,12 +35,13 @@ type listing struct {
 	at       time.Time
 }
 
-// listingLife is how long a vault's list counts as current. If she takes longer to answer a question, another device may have
-// given the same grant meanwhile.
+// listingLife is the TTL of a vault's grant listing. If the user takes longer to answer a prompt, another device may
+// have issued the same grant in the meantime.
 const listingLife = 2 * time.Second
 
-// List returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
-// tells of vaults that were not reached, whose grants are Unknown, and of a registry that could not name all her vaults.
+// List returns the holder's grants, oldest first, from the vaults' listings and the wallet directory. The error reports
+// unreachable vaults, whose grants have the status Unknown. It also reports if the registry could not supply all of the
+// holder's vaults.
 func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
 	if err := gr.store.open(); err != nil {
 		return nil, err
@@ -49,7 +50,8 @@ func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
 	return gr.all(ctx), unreached
 }
 
-// mergeAll lists these vaults, and those where the open store has a grant in force. The error is that of List.
+// mergeAll fetches the grants from these providers, and from any other vault where the store has a grant in force. The
+// store must be open. The error is as for List.
 func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked []registry.ID, unreached error) {
 	if err := gr.former.open(); err != nil {
 		gr.device.say("WARNING: %v", err)
@@ -61,7 +63,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 				continue
 			}
 			asked = append(asked, provider)
-			if errors.Is(unreached, grant.KeyGone) { // all vaults would say so
+			if errors.Is(unreached, grant.KeyGone) { // this device's key was removed, so every vault would return the same error
 				continue
 			}
 			if err := gr.merge(ctx, provider); gr.runsNoGate(provider, err) {
@@ -73,7 +75,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 		}
 	}
 
-	ask(providers) // first, since they tell which moves are finished
+	ask(providers) // query these first, since their listings show which moves have finished
 
 	var others, left []registry.ID
 	for _, g := range gr.store.list {
@@ -93,19 +95,19 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	return append(asked, left...), errors.Join(unreached, cmp.Or(gr.record.unsure, gr.parties.unsure))
 }
 
-// runsNoGate reports whether err is that of a provider who only has strands that were added by hand. If anything shows that
-// she has used a gate there, that gate is unreachable instead.
+// runsNoGate reports whether err means that the provider runs no gate, so that its strands were added by hand. If there
+// is any evidence that the holder has used a gate there, the gate counts as unreachable instead.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.met(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
 }
 
-// all returns the grants in the store, described and oldest first.
+// all returns the grants in the store with their display fields set, oldest first.
 func (gr *Grants) all(ctx context.Context) []*Grant {
 	return gr.describe(ctx, slices.Clone(gr.store.list))
 }
 
-// at is List for one vault.
+// at is like List, for one vault.
 func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error) {
 	if err := gr.merge(ctx, provider); err != nil {
 		return nil, err
@@ -113,7 +115,7 @@ func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error
 	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
 }
 
-// currentAt is at, but does not ask a vault that has only just listed its grants.
+// currentAt is like at, but reuses the vault's listing if that is at most listingLife old.
 func (gr *Grants) currentAt(ctx context.Context, provider registry.ID) ([]*Grant, error) {
 	if gr.latest.provider != provider || elapsed.Since(gr.latest.at) > listingLife {
 		return gr.at(ctx, provider)
@@ -121,8 +123,8 @@ func (gr *Grants) currentAt(ctx context.Context, provider registry.ID) ([]*Grant
 	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
 }
 
-// successorsAt returns the grants at a vault that replace old. It asks the vault once in a command, not for each grant:
-// the ending of old decides between devices.
+// successorsAt returns the grants at a vault that replace old. It queries the vault only once per command. That is
+// safe, because old's ending receipt settles any race between devices.
 func (gr *Grants) successorsAt(ctx context.Context, provider registry.ID, old *Grant) ([]*Grant, error) {
 	if !gr.listed[provider] {
 		if err := gr.merge(ctx, provider); err != nil {
@@ -136,8 +138,8 @@ func onlyAt(provider registry.ID, grants []*Grant) []*Grant {
 	return slices.DeleteFunc(slices.Clone(grants), func(g *Grant) bool { return g.Provider != provider })
 }
 
-// merge adds what a vault lists to the store. It ends each grant again that is alive there after its end, and
-// finishes the revocations that got no answer.
+// merge fetches a vault's grant listing, and adds it to the store. If the vault lists an ended grant as live, merge
+// ends the grant again. It also completes unconfirmed revocations.
 func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	if err := gr.store.open(); err != nil {
 		return err
@@ -165,7 +167,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		g.held = lifecycle.Missing
 		known[g.Name] = g
 	}
-	var unproved []*Grant // that have ended, by the vault's word alone
+	var unproved []*Grant // grants that the vault lists as ended, without a receipt
 	for _, held := range listed.Grants {
 		g, ok := gr.takeListed(provider, held, known)
 		if !ok {
@@ -198,8 +200,8 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// takeListed returns the grant of an entry in a vault's list, and keeps what is new in the entry. known has the store's grants
-// at that vault. ok is as for parseListed.
+// takeListed returns the grant for an entry in a vault's listing, and saves the grant or its ending receipt if new.
+// known holds the store's grants at that vault. ok is as for parseListed.
 func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[grant.Name]*Grant) (g *Grant, ok bool) {
 	g = known[held.Name]
 	if g == nil || g.Text != held.Grant {
@@ -222,11 +224,11 @@ func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[gr
 	return g, true
 }
 
-// heldEnded stands for every status that a vault states beside live and paused.
+// heldEnded replaces every status that a vault reports, other than live and paused.
 const heldEnded = "ended"
 
-// CheckCompanies proves the companies of grants that have not ended, so that each status also tells if a company was
-// suspended or sold. The registry sees which companies are looked up.
+// CheckCompanies verifies the companies of grants that have not ended, and updates the status of a grant whose company
+// was suspended or sold. These lookups reveal the companies to the registry.
 func (gr *Grants) CheckCompanies(ctx context.Context, grants []*Grant) (failed error) {
 	for _, g := range grants {
 		if !g.Ended() && !g.grant.Open() && !g.unreadable {
@@ -238,7 +240,7 @@ func (gr *Grants) CheckCompanies(ctx context.Context, grants []*Grant) (failed e
 	return failed
 }
 
-// describe completes and sorts grants.
+// describe sets the status and the display fields of grants, and sorts them by issue time.
 func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 	for _, g := range list {
 		if g.Company == "" {
@@ -264,7 +266,7 @@ func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 	return list
 }
 
-// assess sets the status of a grant. It judges the company only if that has been proved.
+// assess sets the status of a grant. It checks the company only if the company's record has already been proved.
 func (gr *Grants) assess(g *Grant) {
 	if g.unreadable {
 		g.Status = g.unreadableStatus(gr.device.now())
@@ -285,7 +287,7 @@ func (gr *Grants) assess(g *Grant) {
 	}
 }
 
-// send deposits a grant, and keeps it with its receipt.
+// send deposits a grant at its gate, and saves it with the receipt.
 func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	if err := g.checkReadable(); err != nil {
 		return err
@@ -305,7 +307,7 @@ func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	return gr.answered(ctx, g, vault.Live, r)
 }
 
-// answered notes what a gate has done with a grant.
+// answered verifies a gate's receipt for a grant, updates the grant's status, and saves it.
 func (gr *Grants) answered(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
 	_, err := gr.receipts.add(g, r)
 	if err == nil || status == vault.Live { // only a verified receipt ends a grant

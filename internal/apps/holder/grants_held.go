@@ -10,20 +10,21 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// HeldBy returns a company's grants that may still allow something, oldest first. It asks no vault: it has what the wallet
-// keeps, and what vaults have listed during this command.
+// HeldBy returns a company's grants that may still allow access, oldest first. It queries no vault. It uses the saved
+// grants and the listings that this command has already fetched.
 func (gr *Grants) HeldBy(ctx context.Context, company registry.ID) []*Grant {
 	own := slices.DeleteFunc(slices.Clone(gr.store.list), func(g *Grant) bool { return g.Grantee != company || g.opaque() })
 	return slices.DeleteFunc(gr.describe(ctx, own), func(g *Grant) bool { return !g.toRevoke() })
 }
 
-// ShortName is how much of a grant's name is shown. The first four characters of all names are the same.
+// ShortName is the number of characters shown of a grant ID. All grant IDs start with the same four characters.
 const ShortName = 12
 
-// mostBriefs is how many grants Briefs names.
+// mostBriefs is the maximum number of grants that Briefs lists.
 const mostBriefs = 10
 
-// Briefs returns an indented line for each of the newest grants, and one that counts the others.
+// Briefs returns an indented summary line for each of the newest grants, and a final line with the number of omitted
+// ones.
 func Briefs(grants []*Grant) (lines []string) {
 	older := max(0, len(grants)-mostBriefs)
 	for _, g := range grants[older:] {
@@ -44,10 +45,10 @@ func Briefs(grants []*Grant) (lines []string) {
 	return lines
 }
 
-// hasAlready says what a company has, for the question of a new grant at this vault.
+// hasAlready lists a company's existing grants, for the prompt about a new grant at this provider.
 func (cs *Consent) hasAlready(ctx context.Context, company, provider registry.ID) []string {
 	if !cs.grants.listed[provider] {
-		_ = cs.grants.merge(ctx, provider) // the deposit reports a vault that fails
+		_ = cs.grants.merge(ctx, provider) // if the vault fails, the deposit reports that later
 	}
 	held := cs.grants.HeldBy(ctx, company)
 	if len(held) == 0 {

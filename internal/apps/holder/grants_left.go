@@ -13,13 +13,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// formerPlaces knows the places that her strands have left, and whose vaults may be gone for good.
+// formerPlaces tracks the vault folders that strands have moved out of. Their vaults may be permanently gone.
 type formerPlaces struct {
 	device *Device
 	record *record
 
-	left    []registry.Strand // by a move from a copy on this device, which is to end their grants
-	arrived []registry.Strand // by a move that the new gate lists as finished
+	left    []registry.Strand // left when this device moved a strand from a copy; this device must end their grants
+	arrived []registry.Strand // left in a move that the new gate lists as finished
 }
 
 // leftFile is the content of left.json.
@@ -30,7 +30,7 @@ type leftFile struct {
 
 func (fp *formerPlaces) path() string { return walletdir.Path(fp.device.Wallet.Dir, "left.json") }
 
-// open reads the left places, and forgets those that a recovery has brought back.
+// open loads left.json, and removes the folders that a recovery has put back in the passport.
 func (fp *formerPlaces) open() error {
 	var file leftFile
 	if err := walletdir.Read(fp.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -43,7 +43,7 @@ func (fp *formerPlaces) open() error {
 	return nil
 }
 
-// leave notes that the grants of a place are to end.
+// leave records that a strand has left a folder, so that the folder's grants are ended later.
 func (fp *formerPlaces) leave(s registry.Strand) error {
 	noted := func(k registry.Strand) bool { return endOf(k) == endOf(s) }
 	if err := fp.open(); err != nil || slices.ContainsFunc(fp.left, noted) {
@@ -53,10 +53,11 @@ func (fp *formerPlaces) leave(s registry.Strand) error {
 	return walletdir.Write(fp.path(), leftFile{walletdir.Version, fp.left})
 }
 
-// toEnd reports whether this device has left the places of a grant.
+// toEnd reports whether this device must end a grant because it has moved the grant's strands away.
 func (fp *formerPlaces) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
-// behind reports whether a finished move has left a grant without a strand. An honest gate then allows nothing under it.
+// behind reports whether a finished move has left a grant without any strand. An honest gate then denies all access
+// under the grant.
 func (fp *formerPlaces) behind(g *Grant) bool { return fp.toEnd(g) || fp.among(fp.arrived, g) }
 
 func (fp *formerPlaces) among(places []registry.Strand, g *Grant) bool {
@@ -65,7 +66,7 @@ func (fp *formerPlaces) among(places []registry.Strand, g *Grant) bool {
 	})
 }
 
-// mergeLeft lists vaults that may be gone for good, so a failure is only a warning.
+// mergeLeft fetches the grants from former vaults. These may be permanently gone, so a failure is only a warning.
 func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	for _, provider := range providers {
 		brief, cancel := context.WithTimeout(ctx, formerPatience)
@@ -78,7 +79,7 @@ func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	}
 }
 
-// endLeft ends the grants of the places that this device has left, where their vaults have answered.
+// endLeft ends the grants on the folders that this device has left, if their vaults have responded.
 func (gr *Grants) endLeft(ctx context.Context) {
 	for _, g := range gr.store.list {
 		if !gr.former.toEnd(g) {
@@ -91,8 +92,8 @@ func (gr *Grants) endLeft(ctx context.Context) {
 	}
 }
 
-// endOld ends a grant of a left place. If it had ended otherwise, as by a revocation after the copy, that ends its
-// successor too.
+// endOld ends a grant on a former folder. If the grant had already ended in another way, such as a revocation after the
+// export, endOld revokes its successor too.
 func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && g.atGate() {
 		err = gr.endFor(ctx, g, gr.heirOf(g))
@@ -105,8 +106,8 @@ func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	return err
 }
 
-// beforeReturn ends the grants of a place that is about to enter the passport. A place that was there before has its old
-// path, and would bring them back.
+// beforeReturn ends the old grants on a folder that is about to be added to the passport. A folder that was in the
+// passport before keeps its path, so its old grants would otherwise work again.
 func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if gr.record.has(s) {
 		return nil
@@ -122,7 +123,7 @@ func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 		return nil
 	}
 
-	if err := gr.record.load(ctx); err != nil || gr.record.has(s) { // they may be new grants of another device
+	if err := gr.record.load(ctx); err != nil || gr.record.has(s) { // another device may have added the folder and issued these grants
 		return err
 	}
 
@@ -135,7 +136,7 @@ func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	return nil
 }
 
-// heirOf returns the successor of a grant that she has not revoked, or nil.
+// heirOf returns g's first successor that is not revoked, or nil.
 func (gr *Grants) heirOf(g *Grant) *Grant {
 	for _, next := range gr.store.successors[g.Name] {
 		if !next.revoked() {
@@ -145,7 +146,7 @@ func (gr *Grants) heirOf(g *Grant) *Grant {
 	return nil
 }
 
-// endFor replaces a grant by its successor, or revokes it if that is nil.
+// endFor marks g as replaced by successor at its gate. If successor is nil, it revokes g.
 func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	s, err := gr.gates.session(ctx, g.Provider)
 	if err != nil {
@@ -169,7 +170,7 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	return nil
 }
 
-// endStray revokes a successor that must not outlive the ending of its old grant, and all that have succeeded it.
+// endStray revokes a successor whose predecessor ended without naming it. It also revokes all later successors.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
 		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",

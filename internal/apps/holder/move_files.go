@@ -10,40 +10,41 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// maxPasses bounds the copying from a place that cannot be frozen, and keeps changing.
+// maxPasses limits the copy passes over a folder that cannot be frozen and keeps changing.
 const maxPasses = 5
 
-// version is the content that a file had at the old place when it was copied.
+// version identifies a source file's content at the time it was copied.
 type version struct {
 	SHA256 string `json:"sha256"`
 }
 
-// copier gives the target the files of the source. It overwrites and deletes only what it knows to be a copy. Of other
-// files with the same name, the target gets both.
+// copier copies the source folder's files to the target folder. It overwrites or deletes only files that it knows to be
+// its own copies. If the target has a different file with the same name, it keeps both. "The swap" is the passport
+// update that points the strand to the target.
 type copier struct {
 	device         *Device
 	source, target folder
-	guard          func(context.Context) error // fails if another device has changed the passport's place
+	guard          func(context.Context) error // fails if another device has moved the strand
 
-	swapped    bool // the passport has the target, so what she has done there stays
+	swapped    bool // the passport points to the target, so the holder's changes there must be kept
 	onlyCopies bool // before the swap: nothing but a move has written to the target
 	unchanged  bool // after the swap: the source has been frozen since it was compared
-	late       bool // an earlier command made the swap, so a copy that is gone may be one that she has deleted
+	late       bool // an earlier command made the swap, so the holder may have deleted a missing copy
 
-	copied map[string]version // by the source's name, also in earlier attempts
-	sent   map[string]string  // digests by the target's name, in this attempt
-	spared map[string]bool    // the stale copies that she was told of
+	copied map[string]version // by source file name; includes earlier attempts
+	sent   map[string]string  // digests by target file name; this attempt only
+	spared map[string]bool    // stale copies that were kept and already reported
 
-	// What the last pass has found.
+	// The results of the last pass.
 	have     map[string]*vault.Item     // the target's files
 	trash    map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
 	damaged  []string                   // the source's files that could not be copied
-	withheld []string                   // the source's files whose copies are gone, and that were not copied again
-	bytes    int64                      // of the source
-	lossy    bool                       // the source may have lost files, so a copy may be all that is left of one
+	withheld []string                   // source files whose copies have disappeared, and were not copied again
+	bytes    int64                      // total size of the source's files
+	lossy    bool                       // the source may have lost files, so the target may have the only remaining copy
 }
 
-// untilEqual repeats passes until one has compared all names, sizes and digests, and found nothing to do.
+// untilEqual repeats pass until it finds no difference in names, sizes or digests.
 func (c *copier) untilEqual(ctx context.Context) error {
 	for range maxPasses {
 		if changed, err := c.pass(ctx); !changed || err != nil {
@@ -63,7 +64,7 @@ func (c *copier) errNotKept() error {
 		"It might treat upper and lower case in file names as the same: rename the file, or choose another vault", c.target.vault)
 }
 
-// list lists both places, and returns the source's files.
+// list lists both folders, and returns the source's files.
 func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.have = nil
 	c.trash = nil
@@ -82,7 +83,7 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 		return nil, err
 	}
 
-	return files, c.guard(ctx) // after the listing: it then has no file that she wrote after another device's swap
+	return files, c.guard(ctx) // checked last, so that the listing cannot include files written after another device's swap
 }
 
 func (c *copier) listTarget(ctx context.Context) error {
@@ -94,7 +95,7 @@ func (c *copier) listTarget(ctx context.Context) error {
 	return err
 }
 
-// pass compares both places once, and copies what differs.
+// pass compares both folders once, and copies the files that differ.
 func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	defer func() {
 		c.have = nil
@@ -132,7 +133,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	return changed, nil
 }
 
-// before brings one file to the target before the swap.
+// before copies one file to the target, if needed. It is used before the swap.
 func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ error) {
 	if c.have[f.Name] == nil {
 		return true, c.copy(ctx, f, f.Name)
@@ -158,7 +159,8 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 	return true, c.copy(ctx, f, f.Name)
 }
 
-// after brings one file to the target after the swap. She may have changed or deleted its copy since.
+// after copies one file to the target, if needed. It is used after the swap, when the holder may have changed or
+// deleted the target's copy.
 func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error) {
 	want, there, err := c.digests(ctx, f)
 	if err != nil || there == want {
@@ -180,7 +182,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	}
 
 	outdatedCopy := there == was && !c.lossy
-	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // the last: a damaged copy
+	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // the third case is a corrupt copy
 		return true, c.copy(ctx, f, f.Name)
 	}
 
@@ -194,8 +196,8 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	return true, c.copy(ctx, f, other)
 }
 
-// replacedByHer reports whether the target has had this version, and keeps it as deleted. Without that evidence, the
-// target may have lost the copy.
+// replacedByHer reports whether the holder has deleted or overwritten this version at the target, as shown by the
+// target's trash. Without that evidence, the target may have lost the copy.
 func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (bool, error) {
 	noted := c.copied[f.Name].SHA256 == want
 	if !noted && !c.unchanged {
@@ -233,10 +235,10 @@ func (c *copier) differences(ctx context.Context) (names []string, _ error) {
 
 func conflictName(name, digest string) string { return fmt.Sprintf("%s.conflict-%.8s", name, digest) }
 
-// unreadable stands for the digest of a file at the target that is damaged.
+// unreadable is the placeholder digest of a corrupt file at the target.
 const unreadable = "unreadable"
 
-// neverCopied stands for the noted digest of a file that was damaged at the source.
+// neverCopied is the placeholder digest recorded for a file that was corrupt at the source.
 const neverCopied = "none"
 
 // errVanished says that the source no longer has a file that it has listed.
@@ -249,7 +251,8 @@ func vanished(err error) error {
 	return err
 }
 
-// digests returns those of a file at the source and at the target. They differ if the listed sizes do.
+// digests returns a file's digests at the source and at the target. If the listed sizes differ, it reports different
+// digests.
 func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string, err error) {
 	if want, err = c.source.digest(ctx, f); err != nil {
 		return "", "", vanished(err)
@@ -277,7 +280,7 @@ func (c *copier) there(ctx context.Context, name string) (string, error) {
 	return sum, err
 }
 
-// copy copies a file of the source, and notes its version.
+// copy copies a source file to the target under the name as, and records its version.
 func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	sum, err := c.transfer(ctx, c.source, f, as)
 	if errors.Is(err, vault.Precondition) || err == nil && c.sent[as] == sum {
@@ -298,7 +301,8 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	return nil
 }
 
-// transfer stores a file of either place at the target, with its time. It overwrites only a file that was listed.
+// transfer copies a file from either folder to the target, and preserves its modification time. It overwrites a file
+// only if the target's last listing had it.
 func (c *copier) transfer(ctx context.Context, from folder, f vault.Item, as string) (sum string, err error) {
 	err = c.device.Persist(ctx, func() error {
 		answer, err := from.open(ctx, f)

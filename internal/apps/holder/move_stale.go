@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// dropStale deletes the copies of files that she has deleted at the source since. It keeps a file that may be no copy, and
-// a copy that may be all that is left of a lost file.
+// dropStale deletes the target's copies of files that the holder has since deleted at the source. It keeps a file that
+// may not be a copy, and a copy of a file that the source may have lost.
 func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed bool, _ error) {
 	listed := make(map[string]bool, len(files))
 	for _, f := range files {
@@ -56,9 +56,9 @@ func (c *copier) drop(ctx context.Context, name string) error {
 	return c.target.Delete(ctx, c.target.path, name)
 }
 
-// spare keeps a file that the source no longer lists. there is its digest, and versions are the source's deleted ones. She may
-// have overwritten the file before she deleted it, so it gets her last version. If the source cannot show that, a copy gets
-// another name.
+// spare keeps a target file that the source no longer lists. there is the file's digest, and versions are its deleted
+// versions at the source. The holder may have overwritten the file before deleting it, so spare updates it to the last
+// deleted version. If the source cannot provide that version, spare renames the copy, since it may be out of date.
 func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, versions []vault.Deleted) (changed bool, err error) {
 	unsure := keepsNoDeleted(c.source.Session)
 	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {

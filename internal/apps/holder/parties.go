@@ -17,20 +17,20 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// parties proves providers, companies and attestors, each at most once.
+// parties fetches and verifies the records of providers, companies and attestors, each at most once.
 type parties struct {
 	device    *Device
 	proved    map[registry.ID]grant.Party
 	proving   map[registry.ID]*pending[grant.Party] // see OpenFor
-	companies map[registry.ID]string                // the names that are kept with her grants
+	companies map[registry.ID]string                // company names that were saved with the grants
 
-	// Only with Device.Revoking:
-	untimely map[registry.ID]error // why a proof was refused for all but revoking
-	unsure   error                 // set if a proof is old by its registry's own clock too; its kind is Unavailable
+	// These fields are set only with Device.Revoking.
+	untimely map[registry.ID]error // why a proof is usable only for revoking
+	unsure   error                 // set if a proof is too old even by its registry's clock; its kind is Unavailable
 }
 
-// party returns what is proved of an organisation. If its registry cannot be reached, the result has the record of
-// the kept proof and no standing: that is enough to find a vault, and not enough to grant anything.
+// party returns an organisation's verified record and status. If its registry is unreachable, the result has the record
+// from the cached proof, but no status. That is enough to find a vault, but not to grant anything.
 func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, error) {
 	if p, ok := ps.proved[id]; ok {
 		return p, nil
@@ -60,7 +60,8 @@ func homeOf(ctx context.Context, at *client.Client, id registry.ID) (*client.Cli
 	return at.Home(ctx, id)
 }
 
-// prove proves an organisation, beginning at one registry. Unless the device is Revoking, several calls can run at a time.
+// prove fetches and verifies an organisation's record, starting at the registry at. It is safe for concurrent use
+// unless the device is Revoking.
 func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID) (p grant.Party, err error) {
 	home, err := homeOf(ctx, at, id)
 	if err != nil {
@@ -93,17 +94,17 @@ func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID)
 		return grant.Party{Record: p.Record, LastEndpoints: p.LastEndpoints, Keyring: p.Keyring,
 			Unproved: grant.Errorf(grant.Unverifiable, "%v", t.Untimely)}, nil
 	}
-	_ = ps.wallet().Accept(t) // a full disk must not keep her from revoking
+	_ = ps.wallet().Accept(t) // a full disk must not block a revocation
 	return p, nil
 }
 
-// wallet returns a wallet without Say: the operations of an organisation are no news to the holder.
+// wallet returns a Wallet without Say, so that an organisation's operations are not reported to the holder.
 func (ps *parties) wallet() *wallet.Wallet {
 	return &wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now}
 }
 
-// fetchProof returns a fresh proof. For a revocation, the proof may be of any age. If the time still prevents one, the error's
-// kind is Unavailable, so that the kept proof stands in.
+// fetchProof returns a fresh proof. For a revocation, it accepts a proof of any age. If a clock problem still prevents
+// verification, the error's kind is Unavailable, so that the caller falls back to the cached proof.
 func (ps *parties) fetchProof(ctx context.Context, home *client.Client, id registry.ID) (wallet.Proved, error) {
 	if !ps.device.Revoking {
 		return ps.wallet().Prove(ctx, home, id)
@@ -134,12 +135,14 @@ func (ps *parties) fetchProof(ctx context.Context, home *client.Client, id regis
 	return t, nil
 }
 
-// signersError is a failure to find out whose signatures a proof needs, as when a root zone is not valid by this clock.
+// signersError is a failure to determine which signatures a proof needs, for example because the root zone is not valid
+// by the local clock.
 type signersError struct{ error }
 
 func (e signersError) Unwrap() error { return e.error }
 
-// trust adds one rule to the wallet's: an organisation of her own country is proved by the log that proves her passport.
+// trust is Wallet.Trust with one fallback: an organisation in the holder's own country is verified with the same trust
+// file as the passport.
 func (ps *parties) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
 	t, err := ps.device.Wallet.Trust(ctx, b)
 	if err == nil {
@@ -168,8 +171,8 @@ func (ps *parties) nameOf(ctx context.Context, id registry.ID) string {
 	return string(id)
 }
 
-// companyName is nameOf for a grantee. It prefers a kept name, because a look-up that follows her signed read of the
-// passport tells the registry whom she grants to.
+// companyName is like nameOf, for a grant's company. It prefers a saved name, because a lookup right after the holder's
+// signed read of the passport would show the registry which companies have grants.
 func (ps *parties) companyName(ctx context.Context, id registry.ID) string {
 	if _, proved := ps.proved[id]; !proved && ps.companies[id] != "" {
 		return ps.companies[id]
@@ -183,14 +186,15 @@ func (ps *parties) noteCompany(id registry.ID, name string) {
 
 func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-// inventory returns what the wallet knows of the strands of a history that record.history has returned.
+// inventory returns the wallet's inventory of strands for a history from record.history.
 func (ps *parties) inventory(ctx context.Context, history *registry.Replay) *inventory.Inventory {
 	inv, _ := inventory.New(history, ps.device.Wallet.Dir) // record.history has reported that error
 	inv.Name = func(provider registry.ID) string { return ps.nameOf(ctx, provider) }
 	return inv
 }
 
-// shownLines says which values a grant shows. It names the attestors that are proved already, and looks none up.
+// shownLines describes the identity claims that a grant discloses. It shows an attestor's name only if its record is
+// already proved, and performs no lookups.
 func (ps *parties) shownLines(c *grant.Content) (lines []string) {
 	for _, a := range c.Shown() {
 		by := string(a.Iss)
@@ -203,7 +207,7 @@ func (ps *parties) shownLines(c *grant.Content) (lines []string) {
 	return lines
 }
 
-// judged returns an organisation if it is proved already, or else nil.
+// judged returns an organisation's record if it has already been proved, and otherwise nil.
 func (ps *parties) judged(id registry.ID) *grant.Party {
 	if p, ok := ps.proved[id]; ok && p.Unproved == nil {
 		return &p

@@ -22,7 +22,7 @@ type Receipt struct {
 	Grantee registry.ID `json:"grantee"`
 	Company string      `json:"company"`
 	Strands []string    `json:"strands"`
-	File    string      `json:"file,omitzero"` // that was appended
+	File    string      `json:"file,omitzero"` // the file that was appended
 	Text    string      `json:"receipt"`
 }
 
@@ -34,13 +34,13 @@ type Owed struct {
 	Currency string     `json:"currency"`
 }
 
-// Checked are the receipts of some grants, oldest first, with what they add up to.
+// Checked holds the receipts of some grants, oldest first, and the amounts owed under them.
 type Checked struct {
 	Receipts []Receipt `json:"receipts"`
 	Owed     []Owed    `json:"owed"`
 }
 
-// Receipts fetches, verifies and keeps the receipts of her grants.
+// Receipts fetches, verifies and saves the receipts of the holder's grants.
 type Receipts struct {
 	device  *Device
 	record  *record
@@ -49,8 +49,9 @@ type Receipts struct {
 	store   *grantStore
 }
 
-// Check fetches, verifies and keeps the receipts of grants. The result is good even with an error. That tells of
-// vaults that were not reached, and has the kind Unverifiable for a receipt that is forged, missing or out of its chain.
+// Check fetches, verifies and saves the receipts of grants. The result is valid even if there is an error. The error
+// reports unreachable vaults, and has the kind Unverifiable if a receipt is forged, is missing or breaks its hash
+// chain.
 func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, faults error) {
 	var providers []registry.ID
 	for _, g := range grants {
@@ -83,7 +84,8 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, fa
 	return out, faults
 }
 
-// fetch adds a vault's receipts to those of grants that it has. A void receipt is a fault, and the list goes on.
+// fetch downloads a vault's receipts, and adds them to the given grants. It reports an invalid receipt in faults, and
+// continues.
 func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*Grant) (faults error) {
 	s, err := rc.gates.session(ctx, provider)
 	if err != nil {
@@ -130,7 +132,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		}
 	}
 
-	for _, g := range grants { // a vault may forget a grant that has ended, but no part of one
+	for _, g := range grants { // a vault may forget an ended grant entirely, but must not drop single receipts
 		hidden := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
 		if g.Provider == provider && g.held != lifecycle.Missing && hidden >= 0 {
 			rc.device.say("WARNING: %s no longer shows receipt %d of grant %s: the vault was restored from a backup, "+
@@ -141,7 +143,8 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	return faults
 }
 
-// add verifies a receipt and adds it to its grant, unless the grant has it. It needs the provider's session.
+// add verifies a receipt and adds it to its grant, unless it is a duplicate. The provider's record must already be
+// proved, which opening its session does.
 func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	at, found := g.placeOf(r)
 	if found {
@@ -162,7 +165,8 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	return true, nil
 }
 
-// Debts checks the receipts of those grants that promise her something. The result and the error are as for Check.
+// Debts checks the receipts of the grants that promise a payment or a discount, and returns what is owed. As with
+// Check, the result is valid even if there is an error.
 func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Statement, faults error) {
 	byVault := map[registry.ID][]*Grant{}
 	for _, g := range grants {

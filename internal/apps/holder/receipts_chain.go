@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// checkChain checks that the receipts of a grant follow each other. The wallet has more of them than a restored gate,
-// and perhaps not all that the gate has lost. Such a gap is no fault. An access after an ending receipt always is one.
+// checkChain checks that a grant's receipts form a hash chain. After a gate is restored from a backup, the wallet may
+// have only some of the receipts that the gate lost. Such a gap is not an error. An access after an ending receipt is
+// always an error.
 func (rc *Receipts) checkChain(g *Grant) (faults error) {
 	chain := grant.Chains{}
 	runs := runsOf(g.receipts)
@@ -24,12 +25,12 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 		for _, r := range run {
 			last := chain[g.Name]
 			open := last == nil || !last.Event.Ends()
-			if open && slices.Contains(g.void, r.Prev) { // that one is reported already
+			if open && slices.Contains(g.void, r.Prev) { // the invalid predecessor has already been reported
 				chain[g.Name] = r
 				last = r
 			}
 
-			if last == nil && r.Seq > 0 && unlisted { // another device has given the grant
+			if last == nil && r.Seq > 0 && unlisted { // another device issued the grant
 				rc.device.say("WARNING: grant %s: the receipts before number %d are missing: the vault lost them, "+
 					"or could not be reached",
 					g.Name, r.Seq)
@@ -51,7 +52,8 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 	return faults
 }
 
-// runsOf splits receipts where a gate has lost the grant and got it again, so that its numbers begin anew.
+// runsOf splits receipts into runs. A new run starts where the gate lost the grant and received it again, which
+// restarts the sequence numbers.
 func runsOf(receipts []*grant.Receipt) [][]*grant.Receipt {
 	starts := slices.DeleteFunc(slices.Clone(receipts), func(r *grant.Receipt) bool { return r.Seq != 0 })
 	slices.SortStableFunc(starts, func(a, b *grant.Receipt) int { return cmp.Compare(a.Iat, b.Iat) })
@@ -66,8 +68,8 @@ func runsOf(receipts []*grant.Receipt) [][]*grant.Receipt {
 	return runs
 }
 
-// lostInRestore reports whether the gate has signed that it was restored from a backup that lacks what lies between
-// two receipts.
+// lostInRestore reports whether a "restored" receipt explains the gap between two receipts: the gate was restored from
+// a backup that predates the gap.
 func lostInRestore(run []*grant.Receipt, before, after *grant.Receipt) bool {
 	return slices.ContainsFunc(run, func(restored *grant.Receipt) bool {
 		return restored.Event == grant.EventRestored && restored.Seq > after.Seq &&

@@ -9,10 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A renewal is noted in the old grant's file before it is sent. Otherwise one that reaches the gate late would outlive
-// the old grant's revocation, or stay in force beside the successor of a repeat.
+// A renewal is recorded in the old grant's file before it is sent. Otherwise a renewal that reaches the gate late could
+// survive the old grant's revocation, or stay in force alongside the successor from a retry.
 
-// renewalsInFlight yields the noted successors of old that its vault has not confirmed or listed, and may still get.
+// renewalsInFlight yields the recorded renewals of old that the vault has neither confirmed nor listed, but may still
+// receive.
 func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant] {
 	return func(yield func(depositNote, *Grant) bool) {
 		for _, note := range old.renewals {
@@ -46,10 +47,10 @@ func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
 	return cancelled
 }
 
-// send deposits g as the successor of old, or else a renewal in flight that says the same. It returns the one that it has
-// sent, also with an error.
+// send deposits g as the successor of old. If an equivalent renewal is in flight, it resends that one instead. It
+// returns the grant that it sent, even on error.
 func (su *Successors) send(ctx context.Context, old, g *Grant) (*Grant, error) {
-	if g.Provider != old.Provider { // a move keeps its own state
+	if g.Provider != old.Provider { // a move tracks its own state, so no renewal is recorded
 		return g, su.grants.send(ctx, g)
 	}
 

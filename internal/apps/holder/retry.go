@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Persist calls try again while a gate refuses it for now, after the time that the gate names. Her sessions do that
-// themselves for each request but an upload, whose content only the caller can read again.
+// Persist retries try while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
+// Sessions already retry all requests except uploads, whose content only the caller can read again.
 func (dev *Device) Persist(ctx context.Context, try func() error) error {
 	for began := time.Now(); ; {
 		err := try()
@@ -25,7 +25,7 @@ func (dev *Device) Persist(ctx context.Context, try func() error) error {
 	}
 }
 
-// waitOut waits as long as a refusal says, and reports whether the request may be repeated. began is its first attempt.
+// waitOut sleeps for an error's Retry-After time, and reports whether to retry. began is the time of the first attempt.
 func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time.Time) bool {
 	pause := refusal.RetryAfter
 	limit := dev.Retry
@@ -46,14 +46,15 @@ func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time
 	return sleep.For(ctx, pause)
 }
 
-// retrying is Device.Persist for each request whose body can be sent again.
+// retrying is an http.RoundTripper that retries like Device.Persist, if the request's body can be replayed.
 type retrying struct {
 	next   http.RoundTripper
 	device *Device
 }
 
-// send repeats a GET once if the connection breaks within the response's header. With many small files, most breaks fall there.
-// net/http repeats only a request that got no byte, and a download resumes only within its body.
+// send retries a GET once if the connection breaks during the response header. With many small files, most breaks
+// happen there. Nothing else covers this case: net/http retries only if no byte has arrived, and a download resumes
+// only within the body.
 func (t retrying) send(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet {
 		return t.next.RoundTrip(r)

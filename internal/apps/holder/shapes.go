@@ -36,7 +36,7 @@ func (gs *gates) requireFeatures(ctx context.Context, provider registry.ID, p gr
 		gs.parties.nameOf(ctx, provider), lacks)
 }
 
-// nouns has the words for one record and for several.
+// nouns maps each shape to the singular and plural noun for its records.
 var nouns = map[string][2]string{
 	"name": {"name", "names"}, "email": {"e-mail address", "e-mail addresses"}, "address": {"postal address", "postal addresses"},
 	"purchase": {"purchase", "purchases"}, "transaction": {"bank transaction", "bank transactions"},
@@ -50,15 +50,15 @@ func counted(n int, noun [2]string) string {
 	return fmt.Sprintf("%d %s", n, noun[1])
 }
 
-// tally is what a permission shows of one shape.
+// tally counts the records of one shape that a permission would expose.
 type tally struct {
 	records, bad int
-	unread       int                        // files
+	unread       int                        // the number of files that could not be read
 	first        string                     // the earliest month with a record
-	appended     map[[sha256.Size]byte]bool // a company repeats an append after a time-out, and its records count once
+	appended     map[[sha256.Size]byte]bool // hashes of appended records, to skip duplicates from a company's retried append
 }
 
-// wouldGive says in words what could be read now under a permission with shapes, in the strands at these paths.
+// wouldGive describes the records that a permission with shapes would currently expose in the strands at these paths.
 func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Permission) ([]string, error) {
 	if len(p.Shapes) == 0 || !p.Allows(grant.Read) {
 		return nil, nil
@@ -83,7 +83,8 @@ func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Pe
 	return lines, ctx.Err()
 }
 
-// add counts the lines of a file, and reports whether it could read all of them. A damaged file stops no grant.
+// add counts the records in a file, and reports whether it could read the whole file. A corrupt file does not prevent
+// the grant.
 func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bool {
 	name, month, source, _ := grant.SplitFileName(file)
 	sh, known := shape.Find(name)
@@ -112,7 +113,7 @@ func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bo
 	return true
 }
 
-// repeats notes an appended record, and reports whether it was noted before.
+// repeats remembers an appended record, and reports whether it is a duplicate.
 func (t tally) repeats(record []byte) bool {
 	sum := sha256.Sum256(record)
 	seen := t.appended[sum]

@@ -16,9 +16,9 @@ import (
 const samePassport = "They learn your passport's identifier. " +
 	"All companies see the same one, so they can tell that you are one person."
 
-// covering returns the live grant that covers a request for a sign-in and ends last, or none. One that leaves nothing
-// undecided comes first. It fails if only a grant at a vault that cannot be reached may cover the request: a new grant
-// would then be a second one.
+// covering returns the best live grant that covers a sign-in request, if any. It prefers a grant that needs no new
+// decision (see decided), and then the latest expiry. It fails if the only candidates are at unreachable vaults,
+// because a new grant could then be a duplicate.
 func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant.Party) (_ *Grant, found bool, _ error) {
 	if !r.SignIn || r.SignInAlone() {
 		return nil, false, nil
@@ -50,7 +50,8 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 	return best, true, nil
 }
 
-// covers applies a wallet's rules of FORMAT.md, "Sign-in", apart from the grantee and the status.
+// covers reports whether g covers a sign-in request, by the wallet's rules in FORMAT.md, "Sign-in". The caller checks
+// the company and the status.
 func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 	now := cs.device.now()
 	asked := func(class string) bool { return slices.Contains(ask.Class, class) }
@@ -71,11 +72,12 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 	})
 }
 
-// emptyStrand returns a strand that lets her sign in although she has none of the asked data. It is not added yet.
+// emptyStrand returns a new, empty strand for a sign-in when the holder has none of the requested data. It does not add
+// the strand to the passport.
 func (cs *Consent) emptyStrand(ask grant.Ask) registry.Strand {
 	s := registry.Strand{Provider: cs.record.providers()[0], Visibility: registry.Granted, Class: ask.Class[:1]}
 	name := strings.ToLower(strings.TrimPrefix(s.Class[0], dpv.PersonalDataPrefix))
-	taken := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID } // also a past one, whose files may remain
+	taken := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID } // includes past strands, whose files may remain
 	s.ID = name
 	for n := 2; slices.ContainsFunc(cs.record.known, taken); n++ {
 		s.ID = fmt.Sprintf("%s-%d", name, n)
@@ -83,7 +85,8 @@ func (cs *Consent) emptyStrand(ask grant.Ask) registry.Strand {
 	return s
 }
 
-// confirmSignIn asks her, and signs her in without a new grant. g covers the request, and is nil for a sign-in alone.
+// confirmSignIn prompts the holder, and signs in without a new grant. g is the grant that covers the request, or nil if
+// the request asks for no data.
 func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (Answer, error) {
 	lines := []string{company + " asks you to sign in.", samePassport}
 	if g == nil {
@@ -98,7 +101,7 @@ func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (An
 	return cs.signIn(r, g)
 }
 
-// signIn returns the answer that signs her in. g is as for confirmSignIn.
+// signIn returns the Answer that signs the holder in. g is as for confirmSignIn.
 func (cs *Consent) signIn(r *grant.Request, g *Grant) (Answer, error) {
 	by, err := cs.record.signer(cs.record.keys.grant, registry.UseGrant)
 	if err != nil {
@@ -112,7 +115,7 @@ func (cs *Consent) signIn(r *grant.Request, g *Grant) (Answer, error) {
 	return Answer{Link: link, Grant: g, SignedIn: true}, err
 }
 
-// checkKept refuses her choices if they would give less than g, the grant that stays as it is.
+// checkKept returns an error if the holder's choices are narrower than g, since the sign-in reuses g unchanged.
 func (g *Grant) checkKept(names []string, life registry.Days, since string) error {
 	more := names != nil && slices.ContainsFunc(g.Strands, func(name string) bool { return !slices.Contains(names, name) })
 	longer := life != 0 && int64(life)*day < g.grant.Exp-g.grant.Iat

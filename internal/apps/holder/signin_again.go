@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// yesOf returns the grant with which she has said yes to g. A successor is no new yes.
+// yesOf returns the grant that the holder originally approved: g itself, or its earliest known predecessor.
 func (cs *Consent) yesOf(g *Grant) *Grant {
 	for cs.store.byName[g.Replaces] != nil {
 		g = cs.store.byName[g.Replaces]
@@ -16,18 +16,19 @@ func (cs *Consent) yesOf(g *Grant) *Grant {
 	return g
 }
 
-// decided reports whether she could decide on all that is asked when she said yes to g (FORMAT.md, "Sign-in").
+// decided reports whether the holder's approval of g already settled everything in ask: there are no new strands and no
+// earlier months to decide on (FORMAT.md, "Sign-in").
 func (cs *Consent) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
 
-// asksEarlier reports whether the company asks for months that it did not ask for at her yes.
+// asksEarlier reports whether ask includes months earlier than in the approved request.
 func (cs *Consent) asksEarlier(g *Grant, ask grant.Ask) bool {
 	asked := cs.yesOf(g).asked
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
 }
 
-// added returns her strands, at any vault, that have an asked class of which she had no strand at her yes.
+// added returns the strands, at any vault, with a requested data class that the holder did not have when approving g.
 func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
 	var decided []string
 	for _, d := range cs.record.strandsAt(cs.yesOf(g).grant.Iat) {
@@ -40,7 +41,7 @@ func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
 	return cs.fitting(ask, func(s registry.Strand) bool { return slices.ContainsFunc(s.Class, isNew) })
 }
 
-// fitting returns those of her strands that the request may get and that pass a test.
+// fitting returns the current strands that ask covers and for which test returns true.
 func (cs *Consent) fitting(ask grant.Ask, test func(registry.Strand) bool) (strands []registry.Strand) {
 	for _, d := range cs.record.strands() {
 		if ask.Covers(d.Strand.Class) && test(d.Strand) {
@@ -50,8 +51,8 @@ func (cs *Consent) fitting(ask grant.Ask, test func(registry.Strand) bool) (stra
 	return strands
 }
 
-// propose returns the strands and the first month that a sign-in gets unless she chooses. What she has left out at her last
-// yes stays out. covering is a grant that covers the request but leaves something undecided, or nil.
+// propose returns the default strands and first month for a sign-in's new grant. It excludes whatever the holder
+// excluded in the last approval. covering is a grant that covers the request but needs a new decision, or nil.
 func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, since string) {
 	all := cs.fitting(r.Ask, func(registry.Strand) bool { return true })
 	last := covering
@@ -75,7 +76,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 		same := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID }
 		return last.names(s) || !last.grant.Covers(s.Class) || !slices.ContainsFunc(had, same)
 	})
-	if kept == nil { // the request is only for what she has left out
+	if kept == nil { // the request covers only strands that were excluded before, so propose them all
 		kept = all
 	}
 	if covering == nil {
@@ -88,7 +89,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	at := last.Provider
 	added := cs.added(last, r.Ask)
 	if added != nil {
-		if namesAt(added, at) == nil { // a grant is for one vault
+		if namesAt(added, at) == nil { // a grant covers only one vault
 			at = fullest(added)
 		}
 		cs.device.say("you have added %s since your last approval, so you are asked again", strings.Join(namesAt(added, at), ", "))
@@ -96,7 +97,8 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	return namesAt(kept, at), since
 }
 
-// lastGrant returns her newest grant of strands for the company and the purpose of a request that has not ended, or nil.
+// lastGrant returns the newest grant that has not ended and has the request's company and purpose, or nil. It ignores
+// grants that have only identity links.
 func (cs *Consent) lastGrant(r *grant.Request) (last *Grant) {
 	for _, g := range cs.store.list {
 		samePurpose := g.Grantee == r.Company && g.grant.Purpose == r.Purpose

@@ -11,12 +11,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// stallGuard ends a request during which the gate neither takes nor sends a byte for some time. A transfer may take
-// any time as a whole, and waiting for her own end of it, such as a pipe, does not count.
+// stallGuard is an http.RoundTripper with an idle timeout. It cancels a request if the gate neither accepts nor sends
+// any data for the duration limit. The total transfer time is unlimited, and time spent waiting for the local side,
+// such as a pipe, does not count.
 type stallGuard struct {
 	next    http.RoundTripper
 	limit   time.Duration
-	setting string // that changes limit
+	setting string // the name of the setting for limit, for the error message
 }
 
 func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -41,7 +42,7 @@ func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// upload is the body of a request. Its timer runs between reads.
+// upload wraps a request body. Its idle timer runs between reads, while the gate accepts the data.
 type upload struct {
 	io.ReadCloser
 	timer *time.Timer
@@ -54,7 +55,7 @@ func (u upload) Read(p []byte) (int, error) {
 	return u.ReadCloser.Read(p)
 }
 
-// download is the body of an answer. Its timer runs during reads.
+// download wraps a response body. Its idle timer runs during reads.
 type download struct {
 	body   io.ReadCloser
 	timer  *time.Timer

@@ -10,13 +10,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// chooseAt returns the deleted versions that were in force at sel.At, and names the files that had none. deleted is oldest
-// first. It goes by the gate's own times, since a thief can give a file any other.
+// chooseAt returns the deleted versions that were current at sel.At, and warns about files that had no version then.
+// deleted must be sorted oldest first. chooseAt uses the gate's own timestamps, since a thief can set any modification
+// time.
 func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection, deleted []Deleted,
 	files []vault.Item) []Deleted {
 	at := sel.At
 	live := map[string]time.Time{} // when each present file was stored
-	inUse := false                 // the present place had a file at that time
+	inUse := false                 // the current folder had a file at that time
 	for _, f := range files {
 		live[f.Name] = f.Stored
 		if f.Stored.IsZero() {
@@ -36,7 +37,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 		}
 	}
 
-	// A copy counts as stored at its move, and the old vault does not list the files of a deleted place.
+	// If the strand moved here after that time, creation times are unknown. A copied file carries the time of the move,
+	// and the old vault does not list the files of a deleted folder.
 	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
 	if moved {
 		tr.device.say("WARNING: files that were created after the requested time may be restored too, "+
@@ -71,8 +73,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 	return chosen
 }
 
-// versionAt returns the version of a file that was stored last before a time, of those that were deleted after it. An
-// earlier gate gives no Stored: then the first one counts.
+// versionAt returns the last version stored at or before the time at. versions must have been deleted after that time.
+// For an older gate, which does not report Stored, it returns the first version.
 func versionAt(at time.Time, versions []Deleted) (best Deleted, ok bool) {
 	for _, d := range versions {
 		if !d.Stored.After(at) && (!ok || d.Stored.After(best.Stored)) {

@@ -11,16 +11,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// undeleteNote is the content of a file in undeletes/. It is written before an undelete is sent, and removed once the
-// gate has answered.
+// undeleteNote is the content of a file in undeletes/. It is written before an undelete request is sent, and removed
+// once the gate has responded.
 type undeleteNote struct {
 	V        int     `json:"v"`
 	Version  Deleted `json:"version"`
-	Replaces string  `json:"replaces,omitzero"` // the digest of the file that had the name, if Version has none
+	Replaces string  `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
 }
 
-// restoreOnce is restore for a selection of one version. The undelete makes the present file the last deleted version, so a
-// repeat after a lost answer must not choose again.
+// restoreOnce restores a single version, and is safe to retry. An undelete turns the current file into the last deleted
+// version. So after a lost response, a retry must recognise the earlier result instead of selecting a version again.
 func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel Selection,
 	chosen []Deleted) ([]Deleted, error) {
 	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")
@@ -61,7 +61,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	return back, hostfs.Remove(path)
 }
 
-// holds reports whether the file has the noted version now.
+// holds reports whether the file's current content is the recorded version.
 func (n undeleteNote) holds(ctx context.Context, here folder) (bool, error) {
 	now, err := here.stat(ctx, n.Version.Name)
 	if n.Version.SHA256 == "" {

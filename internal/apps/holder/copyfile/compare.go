@@ -6,13 +6,14 @@ import (
 	"slices"
 )
 
-// Lack is something that an older copy has and a new one lacks. The zero value is nothing.
+// Lack describes something that is in an older copy but missing from a new one. The zero value means that nothing is
+// missing.
 type Lack struct {
 	What string
-	Lost bool // there is a sign of a loss. Otherwise she may have deleted it without leaving a trace
+	Lost bool // there is evidence of data loss; if false, the holder may have deleted it without a trace
 }
 
-// worse returns the first of two lacks, unless only the second is a loss.
+// worse returns other if only other is a loss, or if l is zero. Otherwise it returns l.
 func (l Lack) worse(other Lack) Lack {
 	if other.Lost && !l.Lost {
 		return other
@@ -55,7 +56,7 @@ func (s *Strand) filesByName() map[string]File {
 func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
 	files := s.filesByName()
 	missing := setOf(s.Missing)
-	samePlace := s.samePlace(old) // the times of two places cannot be compared
+	samePlace := s.samePlace(old) // timestamps from different vault folders are not comparable
 
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
@@ -77,7 +78,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack
 	return lack
 }
 
-// succeeds reports whether a gate has written f after another version. An upstream's time is no evidence: a restore renews it.
+// succeeds reports whether the gate stored f after the version was. It ignores an upstream server's timestamps, because
+// a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)
@@ -87,8 +89,9 @@ func (f File) succeeds(was File) bool {
 	return a.SHA256 == f.SHA256 && b.SHA256 == was.SHA256 && a.Series == b.Series && a.Number > b.Number
 }
 
-// compareAge is positive if a was stored after b, negative if before, and 0 if that is unknown. A vault that does not list
-// Stored sets Modified itself. At the others she chooses Modified, so it proves nothing.
+// compareAge is positive if a was stored after b, negative if before, and 0 if the order is unknown. It uses Modified
+// only for vaults that do not report Stored, because those set Modified themselves. At other vaults the holder can
+// choose Modified, so it proves nothing.
 func compareAge(a, b File) int {
 	switch {
 	case a.Stored.IsZero() != b.Stored.IsZero():
@@ -99,7 +102,7 @@ func compareAge(a, b File) int {
 	return a.Stored.Compare(b.Stored)
 }
 
-// Lacks is Index.Lacks, and also compares the receipts.
+// Lacks is like Index.Lacks, but also compares the receipts.
 func (r *Reader) Lacks(older *Reader, deleted func(*Strand, File) bool) Lack {
 	if lack := r.Index.Lacks(&older.Index, deleted); lack != (Lack{}) {
 		return lack

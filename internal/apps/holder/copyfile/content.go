@@ -9,8 +9,8 @@ import (
 	"io"
 )
 
-// Check reads the files of a strand, and compares their digests. It takes the damaged and the absent ones out of s.Files,
-// and returns their names. The files of an earlier browser's archive get their digests here.
+// Check reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files, and
+// returns their names. For an archive from an older browser wallet, which has no digests, it computes them.
 func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ error) {
 	good := s.Files[:0]
 	for _, f := range s.Files {
@@ -21,7 +21,8 @@ func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ erro
 			r.digest(ctx, e)
 		}
 
-		// The tool that packed the archive again may have renamed the entry, or changed the encoding of its name.
+		// If the archive was repacked, the tool may have renamed the entry or re-encoded its name. Search the entries
+		// of the same size.
 		for others := r.bySize[f.Size]; r.found[f.SHA256] == nil && r.Passport != "" && len(others) > 0; others = others[1:] {
 			r.digest(ctx, others[0])
 			r.bySize[f.Size] = others[1:]
@@ -67,7 +68,7 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 	return sum
 }
 
-// Content opens a file that Check has found good.
+// Content opens a file that has passed Check.
 func (r *Reader) Content(f File) (io.ReadCloser, error) {
 	e := r.found[f.SHA256]
 	if e == nil {

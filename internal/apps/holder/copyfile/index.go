@@ -13,15 +13,15 @@ import (
 
 const (
 	version      = 1
-	ownFolder    = "dcann.copy/" // no strand's name has a dot
+	ownFolder    = "dcann.copy/" // cannot collide with a strand, whose name has no dot
 	indexEntry   = ownFolder + "index.json"
 	grantsFolder = ownFolder + "grants/"
 )
 
-// Index says what a copy has.
+// Index lists the contents of a copy.
 type Index struct {
 	V        int          `json:"v"`
-	Passport registry.ID  `json:"passport"` // empty for an archive of an earlier browser, as is Made
+	Passport registry.ID  `json:"passport"` // empty, like Made, in an archive from an older browser wallet
 	Made     time.Time    `json:"made"`
 	Grants   []grant.Name `json:"grants"`
 	Strands  []*Strand    `json:"strands"`
@@ -32,9 +32,10 @@ type Strand struct {
 	registry.Strand
 	Files      []File   `json:"files"`
 	Missing    []string `json:"missing,omitempty"`   // the listed files that could not be read
-	Incomplete string   `json:"incomplete,omitzero"` // why the list itself may lack files
+	Incomplete string   `json:"incomplete,omitzero"` // why Files and Missing may not list every file
 
-	// Lossy says that the vault has reported a loss, so an absent file need not be one that she deleted. It is not stored.
+	// Lossy means that the vault has reported data loss, so a missing file was not necessarily deleted by the holder.
+	// It is not stored.
 	Lossy bool `json:"-"`
 }
 
@@ -45,10 +46,10 @@ type File struct {
 	Size     int64     `json:"size"`
 	SHA256   string    `json:"sha256"` // hexadecimal
 	Modified time.Time `json:"modified,omitzero"`
-	Stored   time.Time `json:"stored,omitzero"` // when the gate got this version, if it says so
+	Stored   time.Time `json:"stored,omitzero"` // when the gate received this version, if the gate reports it
 	Type     string    `json:"type,omitzero"`
 
-	Revision vault.Revision `json:"revision,omitzero"` // at an upstream
+	Revision vault.Revision `json:"revision,omitzero"` // set if the gate stores the file on an upstream server
 }
 
 // Grant is a grant with its receipts, as signed texts.

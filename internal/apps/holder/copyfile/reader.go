@@ -26,7 +26,7 @@ const (
 	flagUTF8      = 1 << 11
 )
 
-// The most that the JSON entries may have, in bytes. They are read into memory.
+// The size limits in bytes for the JSON entries, which are read into memory.
 const (
 	maxIndex        = 16 << 20
 	maxIndexPerFile = 4 << 10
@@ -38,11 +38,11 @@ type Reader struct {
 	Index
 
 	file    *os.File
-	root    string                // the folder in which dcann.copy lies, with its slash
-	entries map[string]*zip.File  // the files, by their names with slashes
-	bySize  map[int64][]*zip.File // those that were not read yet
-	digests map[*zip.File]string  // of those that were read; empty for a damaged one
-	found   map[string]*zip.File  // by digest
+	root    string                // the folder that contains dcann.copy, with a trailing slash
+	entries map[string]*zip.File  // the file entries, by slash-separated name
+	bySize  map[int64][]*zip.File // the entries that have not been read yet
+	digests map[*zip.File]string  // digests of the entries already read; empty for a corrupt entry
+	found   map[string]*zip.File  // the intact entries, by digest
 }
 
 // Open opens a copy, and checks its entries' names and its index. An error about its content has the kind Invalid.
@@ -78,7 +78,7 @@ func (r *Reader) open() error {
 		return err
 	}
 	archive, err := zip.NewReader(r.file, info.Size())
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // list names that entry
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // list reports an insecure path with the entry's name
 		return fmt.Errorf("the file is not a ZIP file, or is cut short or damaged (%v)", err)
 	}
 	if err := r.list(archive.File, uint64(info.Size())); err != nil {
@@ -92,7 +92,8 @@ func (r *Reader) open() error {
 		return r.inferIndex(archive.File)
 	}
 
-	// Her own files may include an unpacked copy. Its index lies deeper than the real one, and below the same folder.
+	// The holder's files may include an unpacked copy. Its index is nested below the real index's root, so choose the
+	// shortest path.
 	top := slices.MinFunc(indexes, func(a, b string) int { return len(a) - len(b) })
 	r.root = strings.TrimSuffix(top, indexEntry)
 	if slices.ContainsFunc(indexes, func(name string) bool { return !strings.HasPrefix(name, r.root) }) {
@@ -107,7 +108,8 @@ func (r *Reader) open() error {
 
 var absolute = regexp.MustCompile(`^(/|[A-Za-z]:)`)
 
-// list notes the files, and refuses entries that no export and no honest tool makes.
+// list indexes the file entries. It rejects entries that neither an export nor an ordinary ZIP tool would create. room
+// is the archive's size.
 func (r *Reader) list(all []*zip.File, room uint64) error {
 	for _, e := range all {
 		name := strings.TrimPrefix(strings.ReplaceAll(e.Name, `\`, "/"), "./")
@@ -137,7 +139,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 	return nil
 }
 
-// readJSON decodes an entry. v points to the member v of into. Package zip reads no more than the entry's stated size.
+// readJSON decodes an entry into the value into. v must point to that value's version field. Package zip never reads
+// more than the entry's declared size.
 func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	e := r.entries[r.root+name]
 	if e == nil {
@@ -193,8 +196,8 @@ func (r *Reader) checkIndex() error {
 	return nil
 }
 
-// inferIndex makes an index for an archive of an earlier browser. Another tool may have changed names and folders, which
-// nothing would show without an index. So it takes only the form that those browsers wrote.
+// inferIndex builds an index for an archive from an older browser wallet. It accepts only the exact format that those
+// wallets wrote. Without an index, it could not detect that another tool has changed names or folders.
 func (r *Reader) inferIndex(all []*zip.File) error {
 	errNoIndex := fmt.Errorf("the archive has no %s, so it is not an unmodified export from a wallet. To store its files, "+
 		"unpack it and put them into a vault", indexEntry)
@@ -215,7 +218,7 @@ func (r *Reader) inferIndex(all []*zip.File) error {
 			r.Strands = append(r.Strands, strands[id])
 		}
 
-		t := e.Modified // the browser's local time, which package zip takes for UTC
+		t := e.Modified // the browser's local time, which package zip parses as UTC
 		local := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.Local)
 		strands[id].Files = append(strands[id].Files,
 			File{Name: name, Entry: e.Name, Size: int64(e.UncompressedSize64), Modified: local})

@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 )
 
-// Replaced returns the files of an older copy that r lacks, if it lacks nothing else, and if their places are the same and
-// report no loss. Edits and deletions at an upstream look like that, and must not cost a whole copy each time.
+// Replaced returns the files of an older copy that r lacks. It returns nil if r lacks anything else too, or if an
+// affected strand has moved or reports data loss. Ordinary edits and deletions on an upstream server cause such
+// differences, and saving only these files avoids keeping a full copy each time.
 func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
 	rest := r.Lacks(older, func(old *Strand, f File) bool {
 		if deleted(old, f) {
@@ -33,7 +34,7 @@ func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some
 	return some
 }
 
-// SaveReplaced writes these files of r into a verified copy of their own beside path, and returns its name.
+// SaveReplaced writes the given files of r to a separate, verified archive next to path, and returns its name.
 func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) (string, error) {
 	w, err := Create(strings.TrimSuffix(path, filepath.Ext(path))+".replaced.zip", r.Passport, r.Made)
 	if err != nil {

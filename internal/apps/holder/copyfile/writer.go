@@ -23,10 +23,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// inMemory is the size up to which a file waits in memory until it has arrived whole. A larger one waits on the disk.
+// inMemory is the size up to which an incoming file is buffered in memory. The rest of a larger file is buffered on
+// disk.
 const inMemory = 1 << 20
 
-// Writer writes a copy to a temporary file, which only Commit gives a name. It is not safe for concurrent use.
+// Writer writes a copy to a temporary file, which Commit renames. It is not safe for concurrent use.
 type Writer struct {
 	Index // the caller adds the strands
 
@@ -38,7 +39,7 @@ type Writer struct {
 	names entryNames
 }
 
-// Create begins a copy beside path. The caller calls Close.
+// Create starts a copy in a temporary file next to path. The caller must call Close.
 func Create(path string, passport registry.ID, made time.Time) (_ *Writer, err error) {
 	w := &Writer{Index: Index{V: version, Passport: passport, Made: made.UTC().Truncate(time.Second)}, names: entryNames{}}
 	w.dir = filepath.Dir(path)
@@ -54,7 +55,8 @@ func Create(path string, passport registry.ID, made time.Time) (_ *Writer, err e
 	return w, nil
 }
 
-// AddFile adds a file to a strand of the index, and sets its entry, size and digest. If content fails, the copy stays as it was.
+// AddFile adds a file to a strand of the index, and sets its entry, size and digest. If reading content fails, the copy
+// is unchanged.
 func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	hash := sha256.New()
 	whole, err := w.receive(io.TeeReader(content, hash))
@@ -74,7 +76,7 @@ func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	return err
 }
 
-// receive reads content to its end, because a ZIP writer cannot take an entry back.
+// receive buffers all of content first, because a ZIP writer cannot remove a partly written entry.
 func (w *Writer) receive(content io.Reader) (io.Reader, error) {
 	w.head.Reset()
 	n, err := w.head.ReadFrom(io.LimitReader(content, inMemory))
@@ -104,15 +106,15 @@ func (w *Writer) addJSON(name string, v any) error {
 	return json.MarshalWrite(entry, v)
 }
 
-// AddGrant adds a grant.
+// AddGrant adds a grant and its receipts to the copy.
 func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	g.V = version
 	w.Grants = append(w.Grants, name)
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 
-// Commit ends the copy, and reads all of it back. decide then says what becomes of a file that has its name. The result is
-// that of outfile.Draft.Commit.
+// Commit finishes the copy, and verifies it by reading it back. It then calls decide, which chooses what happens to an
+// existing file with the same name. The result is that of outfile.Draft.Commit.
 func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdict, error)) (dated string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err
@@ -128,7 +130,7 @@ func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdi
 			return outfile.Verdict{}, fmt.Errorf("the copy failed verification after it was written: %w", err)
 		}
 
-		r.Index = w.Index // with the members that are not stored
+		r.Index = w.Index // includes the fields that are not stored
 		return decide(r)
 	})
 }

@@ -1,4 +1,4 @@
-// Package debts adds up what companies owe a holder, from her grants and their verified receipts. It does no I/O.
+// Package debts computes what companies owe a holder, from grants and their verified receipts. It does no I/O.
 package debts
 
 import (
@@ -14,26 +14,26 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Statement says what companies owe her. The wallet in a browser makes the same: the vectors of package offers
-// hold both to that.
+// Statement lists what companies owe the holder. The browser wallet computes the same statement, and the test vectors
+// in package offers check both.
 type Statement struct {
 	Lines  []Line  `json:"lines"`
 	Totals []Total `json:"totals"`
 }
 
-// Line is what one grant has brought her so far.
+// Line is what one grant has earned so far.
 type Line struct {
 	Company   string               `json:"company"`
 	CompanyID registry.ID          `json:"companyId"`
 	Grant     grant.Name           `json:"grant"`
-	Offer     string               `json:"offer,omitzero"` // the id of the one that the grant accepts
-	From      string               `json:"from"`           // days in UTC
+	Offer     string               `json:"offer,omitzero"` // the ID of the offer that the grant accepts
+	From      string               `json:"from"`           // From and Until are dates in UTC
 	Until     string               `json:"until"`
 	Days      int64                `json:"days"`
 	Accesses  int64                `json:"accesses"`
 	Promise   *grant.Consideration `json:"promise"`
 	Owed      string               `json:"owed,omitzero"` // empty for a discount
-	Complete  bool                 `json:"complete"`      // no receipt is wrong or missing, nor the grant that it replaces
+	Complete  bool                 `json:"complete"`      // all receipts are present and valid, and any predecessor grant is listed
 
 	issued   int64
 	replaces grant.Name
@@ -51,7 +51,7 @@ type Total struct {
 	owed *big.Int
 }
 
-// LineOf returns the line of a grant that promises something. The caller sets Company and Complete.
+// LineOf returns the Line for a grant that promises a payment or a discount. The caller sets Company and Complete.
 func LineOf(name grant.Name, g *grant.Content, receipts []*grant.Receipt, now time.Time) Line {
 	end, accesses := used(g, receipts, now)
 	date := func(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.DateOnly) }
@@ -66,12 +66,12 @@ func LineOf(name grant.Name, g *grant.Content, receipts []*grant.Receipt, now ti
 	return d
 }
 
-// decimal writes ten-thousandths with two to four digits after the point.
+// decimal formats n, in ten-thousandths, with two to four decimal places.
 func decimal(n *big.Int) string {
 	return strings.TrimSuffix(strings.TrimSuffix(new(big.Rat).SetFrac(n, big.NewInt(10_000)).FloatString(4), "0"), "0")
 }
 
-// AddUp sorts lines, and adds their money up for each company and currency.
+// AddUp sorts lines, and totals their amounts by company and currency.
 func AddUp(lines []Line) Statement {
 	slices.SortFunc(lines, func(a, b Line) int {
 		return cmp.Or(cmp.Compare(a.Company, b.Company), cmp.Compare(a.CompanyID, b.CompanyID), cmp.Compare(a.issued, b.issued),
@@ -105,7 +105,7 @@ func AddUp(lines []Line) Statement {
 	return Statement{lines, totals}
 }
 
-// CSV returns the lines as a table (RFC 4180), with the mark by which spreadsheets know UTF-8.
+// CSV formats the lines as CSV (RFC 4180). It starts with a byte order mark, so that spreadsheets detect UTF-8.
 func (d Statement) CSV() string {
 	var text strings.Builder
 	text.WriteString(table.Mark + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",

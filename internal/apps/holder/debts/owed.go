@@ -10,7 +10,8 @@ import (
 
 const day = 24 * 3600 // seconds
 
-// Owed adds up the money of a grant, rounded to the digits of its amount.
+// Owed returns the amount that a grant has earned, rounded to as many decimal places as the promised amount has, but at
+// least two.
 func Owed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	end, accesses := used(g, receipts, now)
 	amount, _ := new(big.Rat).SetString(g.Consideration.Amount) // grant.Parse has checked it
@@ -18,7 +19,7 @@ func Owed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	return earned(g, end, accesses).FloatString(max(2, digits))
 }
 
-// used returns until when a grant has lived so far, and how many accesses it has had.
+// used returns the end of the grant's active period so far, and its number of accesses.
 func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, accesses int64) {
 	end = min(now.Unix(), g.Exp)
 	for _, r := range receipts {
@@ -31,8 +32,8 @@ func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, acce
 	return max(end, g.Iat), accesses
 }
 
-// earned returns the money of a grant. An amount for some days counts for each whole day of the grant's life. An amount
-// that is due once counts for the first grant, and not for its successors.
+// earned returns the amount that a grant has earned. A periodic amount accrues for each full day of the grant's
+// lifetime. A one-off amount is due only for the first grant, not for its successors.
 func earned(g *grant.Content, end, accesses int64) *big.Rat {
 	times := new(big.Rat)
 	switch period, err := registry.ParseDays(g.Consideration.Per); {

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Expiry returns the end of a successor that begins at now. With a life of 0, it ends when the old grant would have.
-// ok is false if that time has come. All times are in seconds.
+// Expiry returns the expiry time of a successor that starts at now. If life is 0, the successor expires when the old
+// grant would have, and ok is false if that time has passed. All times are in seconds.
 func Expiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
 	if life > 0 {
 		return now + life, true
@@ -16,28 +16,28 @@ func Expiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
 	return min(now+old.Exp-old.Iat, old.Exp), old.Exp > now
 }
 
-// Successor is a grant that says it replaces another.
+// Successor is a grant that declares that it replaces another.
 type Successor struct {
 	Name    grant.Name
 	Content *grant.Content
-	Status  string // as Judge gives it
+	Status  string // as returned by Judge
 }
 
-// Step is the next thing to do in a succession.
+// Step is the next action in replacing a grant.
 type Step string
 
-// A succession deposits the successor first, so that the company is never without a grant. The old grant's gate then
-// decides between devices: the first ending that it signs holds.
+// The successor is deposited first, so that the company always has a grant. The old grant's gate then settles any race
+// between devices: the first ending receipt that it signs wins.
 const (
 	Deposit Step = "deposit" // sign the successor, and deposit it
-	Replace Step = "replace" // end the old grant in favour of the named successor
-	Done    Step = "done"    // the named successor holds
-	Stop    Step = "stop"    // she has decided otherwise elsewhere: revoke the old grant, unless it has ended
+	Replace Step = "replace" // mark the old grant as replaced by the returned successor
+	Done    Step = "done"    // the returned successor is in force
+	Stop    Step = "stop"    // the holder made a conflicting change on another device: revoke the old grant, unless it has ended
 )
 
-// Next returns the next step towards the successor want. end is the receipt that has ended the old grant, or nil.
-// successors are those that exist already, from an interrupted attempt or another device. After Done and Stop, revoke
-// the Strays.
+// Next returns the next step in replacing a grant with the successor want. end is the old grant's ending receipt, or
+// nil. successors lists the successors that already exist, from an interrupted attempt or another device. After Done or
+// Stop, revoke the grants that Strays returns.
 func Next(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (Step, grant.Name) {
 	if end != nil {
 		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {
@@ -57,7 +57,8 @@ func Next(end *grant.ReceiptContent, want *grant.Content, successors []Successor
 	return Deposit, ""
 }
 
-// is reports whether s says what want says. An earlier attempt has the same end, or the same life.
+// is reports whether s is equivalent to want. A successor from an earlier attempt matches if it has the same expiry or
+// the same lifetime.
 func (s Successor) is(want *grant.Content) bool {
 	c := s.Content
 	sameAccess := c.Aud == want.Aud && slices.Equal(c.Paths, want.Paths) && slices.Equal(c.Links, want.Links)
@@ -65,8 +66,9 @@ func (s Successor) is(want *grant.Content) bool {
 	return sameAccess && sameLife
 }
 
-// Strays returns the successors that must be revoked, each with its own successors: the old grant has ended, and its
-// ending does not name them. Otherwise a grant would outlive its revocation.
+// Strays returns the successors that the old grant's ending receipt does not name. The caller must revoke them and
+// their own successors, or access would continue after the revocation. Strays returns nil if the old grant has not
+// ended.
 func Strays(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !Final(s.Status) || s.Status == string(grant.Replaced)

@@ -21,16 +21,16 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// MaxBytes is the longest sheet that is read, in bytes. One in UTF-16 has about 8,000.
+// MaxBytes is the maximum size of a sheet, in bytes. A sheet in UTF-16 has about 8,000 bytes.
 const MaxBytes = 64 << 10
 
 const (
-	sheetMark  = "dcann-recovery-" // the version follows
+	sheetMark  = "dcann-recovery-" // followed by the format version
 	sheetWords = 24
 )
 
-// Sheet is a recovery sheet (FORMAT.md). Its words are BIP-39 of the Ed25519 seed of the passport's strongest
-// rotation key.
+// Sheet is a recovery sheet (FORMAT.md). Its words are the BIP-39 encoding of the Ed25519 seed of the passport's
+// highest-ranked rotation key.
 type Sheet struct {
 	Passport registry.ID
 	Words    []string
@@ -49,7 +49,7 @@ func New() (Sheet, jws.PrivateKey, error) {
 	return s, key, err
 }
 
-// keyOf fails if the checksum in the words is wrong.
+// keyOf derives the key from the words. It fails if their checksum is wrong.
 func keyOf(words []string) (jws.PrivateKey, error) {
 	seed, err := bip39.EntropyFromMnemonic(strings.Join(words, " "))
 	if err != nil {
@@ -62,7 +62,7 @@ func keyOf(words []string) (jws.PrivateKey, error) {
 	return jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 }
 
-// line returns the sheet in one line, as its QR code has it.
+// line returns the single-line form of the sheet, which the QR code encodes.
 func (s Sheet) line() string {
 	return sheetMark + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
@@ -91,7 +91,7 @@ func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 			fmt.Fprintf(&b, "%2d %-12s", i+1, word)
 		}
 	}
-	const margin = 4 // modules, as ISO/IEC 18004 demands
+	const margin = 4 // in QR modules, as ISO/IEC 18004 requires
 	for y := -margin; y < code.Size+margin; y += 2 {
 		var row []rune
 		for x := -margin; x < code.Size; x++ {
@@ -113,8 +113,8 @@ var (
 	spacedID = regexp.MustCompile(`did:[\s\pZ]*dcann:[\s\pZ]*[a-z]{2}:(?:[\s\pZ]*[a-z2-7]){56}\b`)
 )
 
-// Parse reads a sheet as it was saved, typed or scanned. It does not check that the words belong
-// together: Key does. The error's kind is Invalid.
+// Parse parses a saved, typed or scanned sheet. It does not verify the words' checksum, which Key does. The error's
+// kind is Invalid.
 func Parse(text []byte) (s Sheet, err error) {
 	plain, err := input.Text(text, "the sheet")
 	if err != nil {
@@ -163,7 +163,7 @@ func Parse(text []byte) (s Sheet, err error) {
 	return s, nil
 }
 
-// listed returns the word of the list that was typed, or "". The first four letters are enough.
+// listed returns the BIP-39 word that matches typed, or "". The first four letters are enough.
 func listed(typed string) string {
 	for _, word := range bip39.GetWordList() {
 		if word == typed || len(typed) >= 4 && strings.HasPrefix(word, typed) {
@@ -173,8 +173,8 @@ func listed(typed string) string {
 	return ""
 }
 
-// Key returns the key of the sheet, which must be one of the passport's keys. If it is not, Key tries all other
-// words in each place, to name the wrong one. The error's kind is Invalid.
+// Key returns the sheet's key, which must be in among. If it is not, Key tries every other word in each position, so
+// that the error can name the wrong word. The error's kind is Invalid.
 func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	fits := func(words []string) bool {
 		key, err := keyOf(words)

@@ -1,4 +1,4 @@
-// Package wishes keeps what a holder looks for among offers, in her wallet directory.
+// Package wishes stores a holder's search criteria for offers in the wallet directory.
 package wishes
 
 import (
@@ -29,7 +29,7 @@ func Read(dir wallet.Dir) ([]offers.Wish, error) {
 	return kept.Wishes, nil
 }
 
-// Change stores what edit makes of the wishes, and returns that. Commands that run at once take turns.
+// Change applies edit to the wishes, and saves and returns the result. A lock file serialises concurrent commands.
 func Change(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]offers.Wish, error) {
 	if err := durable.MakeDir(string(dir), 0o700); err != nil {
 		return nil, err
