@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Version is the member v of each file that this package writes.
+// Version is the value of the field "v" in each file that this package writes.
 const Version = 1
 
 // Read decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
@@ -32,7 +32,7 @@ func Read(path string, into any) error {
 	return nil
 }
 
-// Stream is Read for a file that may be large: it does not hold the text in memory. version points to the member v of into.
+// Stream is like Read, but does not hold the whole file in memory. version must point to the "v" field of into.
 func Stream(path string, into any, version *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -43,7 +43,7 @@ func Stream(path string, into any, version *int) error {
 	if err == nil && *version == Version {
 		return nil
 	}
-	if cause := Read(path, new(struct{})); cause != nil || err == nil { // it knows a file of a newer release
+	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
 		return cause
 	}
 	return Damaged(path, err)

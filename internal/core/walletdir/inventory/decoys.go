@@ -15,24 +15,26 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Placer puts strands into a passport, also in the place of decoys that other keys have made (FORMAT.md, Decoys).
+// Placer adds strands to a passport. It can also replace decoys (dummy digests) that other keys have created
+// (FORMAT.md, Decoys).
 type Placer struct {
 	Inventory *Inventory
 	Client    *client.Client
 	Key       jws.PrivateKey // signs the draft
 	Say       func(format string, args ...any)
 
-	// Ask asks whether these are all her strands. It is nil if nobody can be asked.
+	// Ask prompts the holder to confirm that a list of strands is complete. It is nil if no user is present.
 	Ask func(lines []string, question string) (bool, error)
 }
 
-// knownDecoys is the file of the digests that she has said are no strands.
+// knownDecoys is the file of digests that the holder has confirmed to be decoys.
 type knownDecoys struct {
 	V      int               `json:"v"`
 	Decoys []registry.Digest `json:"decoys"`
 }
 
-// Add is Draft.AddStrand that makes the list longer only if it has no decoy left, or if that cannot be known.
+// Add is like Draft.AddStrand, but can also replace another key's decoy. The digest list grows only if no decoy is
+// left, or if the decoys cannot be identified.
 func (p Placer) Add(ctx context.Context, draft *wallet.Draft, strand registry.Disclosure) error {
 	trial := wallet.Create("", draft.Record)
 	if trial.AddStrand(p.Key, strand) != nil || len(trial.Record.Strands) > len(draft.Record.Strands) {
@@ -47,8 +49,8 @@ func (p Placer) Add(ctx context.Context, draft *wallet.Draft, strand registry.Di
 	return draft.AddStrand(p.Key, strand)
 }
 
-// othersDecoys returns the digests of a draft that the registry holds no strand for. It could leave a strand out, so
-// she is asked once whether one is missing.
+// othersDecoys returns the digests in a draft for which the registry has no strand. The registry could omit a real
+// strand, so the holder is asked once to confirm that none is missing.
 func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]registry.Digest, error) {
 	inv := p.Inventory
 	unknown := func() []registry.Digest {
@@ -104,13 +106,13 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	}
 
 	if inv.dir != "" {
-		_ = walletdir.Write(path, knownDecoys{walletdir.Version, decoys}) // otherwise she is asked again
+		_ = walletdir.Write(path, knownDecoys{walletdir.Version, decoys}) // if this fails, the holder is asked again next time
 	}
 	return decoys, nil
 }
 
-// likeliestDecoy picks one of the digests that came into the passport with the most others. Those are padding, whereas
-// a digest that came alone may be a strand that the registry has lost.
+// likeliestDecoy picks a digest from the largest group that was added to the passport in one operation. A large group
+// is padding, whereas a digest added alone may be a real strand that the registry has lost.
 func (inv *Inventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
 	company := map[registry.Digest]int{}
 	seen := map[registry.Digest]bool{}

@@ -12,8 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// thefts returns the keys that op lists as stolen. An organisation declares a theft by retiring a key at a time before the
-// operation's own (DESIGN 6). Later operations only repeat that time, so the first one that has it decides.
+// thefts returns the keys that op lists as stolen. An organisation declares a theft by retiring a key with a time
+// before that of the operation (DESIGN 6). Later operations repeat the retirement time, so it is compared with the
+// first operation that has it.
 func (inv *Inventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil
@@ -44,7 +45,7 @@ func hasRetirement(r *registry.Record, k registry.Key) bool {
 	})
 }
 
-// voided says what an organisation loses with a key that was stolen at a Unix time, or at an unknown time (0).
+// voided describes what a stolen key invalidates. since is the Unix time of the theft, or 0 if that is unknown.
 func voided(r *registry.Record, since int64) string {
 	text := "this invalidates everything it has ever signed"
 	if since > 0 {
@@ -108,6 +109,6 @@ func boundsOf(u registry.Purpose) string {
 	if u.Max == nil {
 		return ""
 	}
-	text, _ := json.Marshal(u.Max) // it was parsed
+	text, _ := json.Marshal(u.Max) // cannot fail, since the value was parsed from JSON
 	return ", with the bounds " + string(text)
 }

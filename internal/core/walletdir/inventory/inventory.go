@@ -1,5 +1,5 @@
-// Package inventory knows the strands of one record. It says in words what an operation changes, puts strands in the
-// place of decoys, and carries a change to a machine without a network. It needs a history, and no opened passport.
+// Package inventory tracks the strands of one record. It describes an operation's effects, replaces decoys with
+// strands, and prepares changes for signing on an offline machine. It needs only a history, not an opened passport.
 package inventory
 
 import (
@@ -16,20 +16,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Inventory is what this device knows of the strands of one record, past ones too. It needs no Owner.
+// Inventory holds the current and past strands of one record that this device knows. It needs no Owner.
 type Inventory struct {
 	History *registry.Replay
 
-	// Name returns what to call a provider. Default: its identifier.
+	// Name returns a provider's display name. Default: its identifier.
 	Name func(provider registry.ID) string
 
 	dir     wallet.Dir
 	strands map[registry.Digest]registry.Disclosure
-	stated  map[registry.Digest]wire.Strand // the registry's answer to the holder; nil until Fetch has succeeded
+	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until Fetch has succeeded
 }
 
-// New returns the strands that a verified history shows, those that dir keeps, and more. dir may be empty.
-// After an error, the result lacks those of dir.
+// New returns an Inventory with the strands from a verified history, from dir, and from the argument more. dir may be
+// empty. On error, the result is still usable, but lacks the strands from dir.
 func New(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*Inventory, error) {
 	inv := &Inventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {
@@ -47,8 +47,8 @@ func (inv *Inventory) add(strands []registry.Disclosure) {
 	}
 }
 
-// Fetch asks the registry for the granted strands, once. key is a rotation key in force. The wallet directory keeps
-// those that are new to it, if it can.
+// Fetch fetches the private strands (visibility: granted) from the registry, unless it has already done so. key must be
+// a current rotation key. New strands are saved in the wallet directory if possible.
 func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signer) error {
 	if inv.stated != nil {
 		return nil
@@ -65,7 +65,7 @@ func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signe
 		d, _ := registry.ParseDisclosure(s.Disclosure) // Private has checked it
 		if _, known := inv.strands[d.Digest]; !known && inv.signed(d.Digest) {
 			inv.strands[d.Digest] = d
-			_ = inv.dir.KeepStrand(id, d) // the registry has it
+			_ = inv.dir.KeepStrand(id, d) // a failure is harmless, since the registry has the strand
 		}
 		inv.stated[d.Digest] = s
 	}
@@ -81,7 +81,7 @@ func (inv *Inventory) signed(digest registry.Digest) bool {
 // Fetched reports whether Fetch has succeeded.
 func (inv *Inventory) Fetched() bool { return inv.stated != nil }
 
-// Complete reports whether the registry has shown the holder her strands, and has left out none that this device knows.
+// Complete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
 func (inv *Inventory) Complete() bool {
 	return inv.stated != nil && !slices.ContainsFunc(inv.InForce(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]
@@ -89,14 +89,14 @@ func (inv *Inventory) Complete() bool {
 	})
 }
 
-// All returns every known strand, in the order of their names.
+// All returns every known strand, sorted by name.
 func (inv *Inventory) All() []registry.Disclosure {
 	return slices.SortedFunc(maps.Values(inv.strands), func(a, b registry.Disclosure) int {
 		return cmp.Or(strings.Compare(a.Strand.ID, b.Strand.ID), cmp.Compare(a.Digest, b.Digest))
 	})
 }
 
-// InForce returns the known strands of the record in force, in the order of their names.
+// InForce returns the known strands of the current record, sorted by name.
 func (inv *Inventory) InForce() []registry.Disclosure {
 	return inv.among(inv.History.InForce().Strands)
 }
@@ -105,13 +105,13 @@ func (inv *Inventory) among(digests []registry.Digest) []registry.Disclosure {
 	return slices.DeleteFunc(inv.All(), func(d registry.Disclosure) bool { return !slices.Contains(digests, d.Digest) })
 }
 
-// Stated returns what the registry has said of a strand to its holder.
+// Stated returns a strand's entry in the registry's response to Fetch.
 func (inv *Inventory) Stated(digest registry.Digest) (s wire.Strand, ok bool) {
 	s, ok = inv.stated[digest]
 	return s, ok
 }
 
-// Vault returns what to call the provider of a strand.
+// Vault returns the display name of a strand's provider.
 func (inv *Inventory) Vault(s registry.Strand) string {
 	if inv.Name == nil {
 		return string(s.Provider)

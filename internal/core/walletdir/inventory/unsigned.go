@@ -21,23 +21,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// MaxUnsigned is the longest file of a prepared change, in bytes.
+// MaxUnsigned is the maximum size of a prepared change's file, in bytes.
 const MaxUnsigned = 2 * proof.MaxPagesBytes
 
-// unsignedFile is a change on its way to a machine without a network, with all that is needed to judge it there.
+// unsignedFile is a change prepared for signing on an offline machine. It includes all the data needed to validate the
+// change there.
 type unsignedFile struct {
 	V int `json:"v"`
 
-	// Draft is the operation, signed by a key that was made for this and thrown away. No registry takes it.
+	// Draft is the operation, signed with a throwaway key so that no registry accepts it.
 	Draft string `json:"draft"`
 
 	Policy  registry.Policy        `json:"policy"`
 	History []wire.HistoryEntry    `json:"history"`
 	Strands []string               `json:"strands"` // disclosures
-	Names   map[registry.ID]string `json:"names"`   // of providers; nothing proves them
+	Names   map[registry.ID]string `json:"names"`   // provider names; unverified
 }
 
-// WriteUnsigned writes a draft to a new file, with the history that it follows and the strands of inv.
+// WriteUnsigned writes a draft to a new file, together with the record's history and the strands in inv.
 func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inventory, draft wallet.Letter) error {
 	about, err := c.Registry(ctx)
 	if err != nil {
@@ -67,7 +68,7 @@ type Unsigned struct {
 	Policy    registry.Policy
 }
 
-// ParseUnsigned reads what WriteUnsigned has written. name is that of the file.
+// ParseUnsigned parses a file that WriteUnsigned wrote. name is the file's name, for error messages.
 func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	if err := formatversion.CheckJSON(name, text, walletdir.Version); err != nil {
 		return u, err
@@ -110,7 +111,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	return u, err
 }
 
-// Sign signs the change for the time at which it will be sent. It fails if the history would refuse it then.
+// Sign signs the change, dated at the time when it will be sent. It fails if the change would be invalid at that time.
 func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
@@ -125,8 +126,8 @@ func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error
 	return op, history.Check(op, max(registry.MillisOf(at), history.Lineage().Updated))
 }
 
-// draftAt returns the draft with its retirements moved to the time of the signature. With the earlier time at which the change
-// was prepared, they would declare the keys stolen.
+// draftAt returns the draft with its key retirement times set to the signing time. If they kept the earlier time at
+// which the change was prepared, they would declare the keys stolen.
 func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
 	if !Retires(u.Draft.Content) {
 		return u.Draft
@@ -142,7 +143,8 @@ func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
 	return &d
 }
 
-// Retires reports whether an organisation's operation retires a key at its own time. A registry refuses it before that time.
+// Retires reports whether an organisation's operation retires a key as of the operation's own time. A registry rejects
+// such an operation before that time.
 func Retires(op registry.Content) bool {
 	if op.Record == nil || op.Record.Kind != registry.Organisation {
 		return false

@@ -1,4 +1,4 @@
-// Package monitor decides what a holder is told after a periodic check of her record, and when she is reminded.
+// Package monitor decides which notices a holder gets after a periodic check of the record, and when to send reminders.
 package monitor
 
 import (
@@ -17,23 +17,23 @@ import (
 
 // The events of a Notice.
 const (
-	EventChanged   = "changed"   // without this wallet
+	EventChanged   = "changed"   // the record was changed without this wallet
 	EventUnchecked = "unchecked" // the check fails, so a theft would go unnoticed
 	EventTest      = "test"
 )
 
-// Notice is what a holder is told after a check of her record.
+// Notice is a message to the holder about a check of the record.
 type Notice struct {
 	Event     string
 	Subject   string
 	Lines     []string
-	UndoUntil time.Time // the nearest end of a time to undo; zero if nothing can be undone
+	UndoUntil time.Time // the earliest deadline for undoing a change; zero if nothing can be undone
 
-	about []string // what tells one notice from another: names of operations, or the kind of a failure
+	about []string // identifies the notice for deduplication: operation IDs, or the kind of a failure
 }
 
-// NoticeOfNews says what was changed without this wallet, and how long that can be undone. inv is nil after an erasure.
-// advice returns the last lines: what she can do about these operations.
+// NoticeOfNews describes the changes that were made without this wallet, and how long they can be undone. inv is nil
+// after an erasure. advice returns the closing lines, which tell the holder what to do about these operations.
 func NoticeOfNews(id registry.ID, news wallet.News, inv *inventory.Inventory, now time.Time,
 	advice func(ops []string) []string) Notice {
 	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
@@ -66,7 +66,7 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *inventory.Inventory, no
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// inWordsLeft rounds down, so that nobody counts on time that is not there.
+// inWordsLeft formats a remaining time. It rounds down, so that it never overstates the time left.
 func inWordsLeft(d time.Duration) string {
 	switch {
 	case d >= 2*time.Hour:
@@ -77,19 +77,20 @@ func inWordsLeft(d time.Duration) string {
 	return fmt.Sprintf("%d seconds", d/time.Second)
 }
 
-// remindAfter is when the same notice is told again. It is less than a day, so that a daily timer reminds each day.
+// remindAfter is the interval at which a notice is repeated. It is less than a day, so that a daily timer sends a
+// reminder every day.
 const remindAfter = 20 * time.Hour
 
-// Monitor decides when a holder is told of the checks of a record. It remembers that in the wallet directory.
+// Monitor decides when to notify a holder about the checks of a record. It stores its state in the wallet directory.
 type Monitor struct {
 	Dir    wallet.Dir
 	Record registry.ID
 	Now    time.Time
-	Grace  time.Duration // how long checks may fail for a reason that can pass
+	Grace  time.Duration // how long checks may fail with temporary errors before the holder is notified
 	Tell   func(Notice) error
 }
 
-// checkState is the file of a Monitor.
+// checkState is the content of a Monitor's state file.
 type checkState struct {
 	V            int       `json:"v"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
@@ -97,12 +98,12 @@ type checkState struct {
 	ToldAt       time.Time `json:"toldAt,omitzero"`
 }
 
-// Passed notes a check that has found no news.
+// Passed records a check that found no changes.
 func (m Monitor) Passed() error {
 	return m.update(func(s *checkState, _ bool) error { *s = checkState{}; return nil })
 }
 
-// Changed tells of news, unless they were told a short while ago.
+// Changed sends a notice of changes, unless the same changes were reported recently.
 func (m Monitor) Changed(n Notice) error {
 	return m.update(func(s *checkState, _ bool) error {
 		s.FailingSince = time.Time{}
@@ -110,7 +111,8 @@ func (m Monitor) Changed(n Notice) error {
 	})
 }
 
-// Failed tells of a check that has failed. It waits for Grace if the registry was only out of reach.
+// Failed sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until
+// checks have failed for Grace.
 func (m Monitor) Failed(cause error) error {
 	return m.update(func(s *checkState, remembers bool) error {
 		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
@@ -132,7 +134,8 @@ func (m Monitor) Failed(cause error) error {
 	})
 }
 
-// tell notes a notice only after Tell has succeeded. Otherwise the next check tries again.
+// tell sends a notice, unless it was sent recently. It records the notice only if Tell succeeds, so that the next check
+// retries.
 func (m Monitor) tell(s *checkState, n Notice) error {
 	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
 	if age := m.Now.Sub(s.ToldAt); !untold && age >= 0 && age < remindAfter {
@@ -146,8 +149,8 @@ func (m Monitor) tell(s *checkState, n Notice) error {
 	return nil
 }
 
-// update lets change edit the state. A file that cannot be read or written must not silence the monitor: remembers is
-// then false.
+// update loads the state, calls change, and saves the state. A file error must not suppress notices, so change is then
+// called with an empty state and with remembers set to false.
 func (m Monitor) update(change func(s *checkState, remembers bool) error) error {
 	path := walletdir.Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: walletdir.Version}
@@ -164,7 +167,8 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 	return cmp.Or(err, writeErr)
 }
 
-// Explain says in indented lines what an operation has changed, and how long it can be undone. until is zero if it cannot.
+// Explain describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if
+// it cannot be undone.
 func Explain(inv *inventory.Inventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
 	for _, text := range inv.Did(o.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)
