@@ -66,7 +66,7 @@ func Age(made, now time.Time) string {
 	}
 }
 
-// Exports writes her copy (FORMAT.md, "The holder's copy").
+// Exports writes a copy of the holder's data (FORMAT.md, "The holder's copy").
 type Exports struct {
 	device   *Device
 	record   *record

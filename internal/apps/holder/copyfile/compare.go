@@ -21,8 +21,9 @@ func (l Lack) worse(other Lack) Lack {
 	return cmp.Or(l, other)
 }
 
-// Lacks compares a new copy with an older one (FORMAT.md, "The holder's copy"). deleted reports whether she is known to have
-// deleted or overwritten a file of the older copy. A strand always counts: she may have taken it out because its vault is dead.
+// Lacks compares a new copy with an older one (FORMAT.md, "The holder's copy"). deleted reports whether the holder is known to have
+// deleted or overwritten a file of the older copy. A missing strand always counts as a loss, since the
+// holder may have removed it because its vault is gone.
 func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {

@@ -1,4 +1,4 @@
-// Package copyfile writes and reads a holder's copy: one ZIP file with her files, strands, grants and receipts
+// Package copyfile writes and reads a holder's copy: one ZIP file with the files, strands, grants and receipts
 // (internal/apps/FORMAT.md, "The holder's copy"). It streams the files, verifies no signature, and unpacks nothing to a disk.
 package copyfile
 
