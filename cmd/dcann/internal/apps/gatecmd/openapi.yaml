@@ -43,8 +43,8 @@ info:
     - If the gate runs with `--upstream`, the storage server behind it determines the media types of files and the format of
       listings.
 
-    The examples come from `dcann demo`. `FORMAT.md`, in the `registry` directory of DCANN's source code, specifies grants,
-    receipts and disclosures.
+    The examples come from `dcann demo`. `FORMAT.md`, in the `internal/apps` directory of DCANN's source code, specifies grants
+    and receipts. `registry/FORMAT.md` specifies disclosures.
 servers:
   - url: "{issuer}"
     variables:
