@@ -5,9 +5,17 @@ import { Company } from '@dcann/client/company'
 const { COMPANY, RESOLVER } = process.env
 const signingKey = readFileSync('sign.pem')
 const company = new Company({ id: COMPANY, signingKey, resolver: RESOLVER, allowLocalhost: true }) // for the demo
-const rows = readdirSync('grants').map((id) => ({ ...JSON.parse(readFileSync(`grants/${id}`)), file: `grants/${id}` }))
+const rows = readdirSync('grants').map((id) => load(`grants/${id}`))
 const save = (file, { text, name, provider }) => writeFileSync(file, JSON.stringify({ text, name, provider }))
 let paused = 0
+
+function load(file) {
+  try {
+    return { ...JSON.parse(readFileSync(file)), file }
+  } catch {
+    return { text: '', file } // status rejects it, and the other grants are still checked
+  }
+}
 
 async function check({ file, text }) {
   const { state, reason, grant } = await company.status(text, { signal: AbortSignal.timeout(10_000) })

@@ -9,7 +9,13 @@ from dcann import Company, DcannError
 
 key = Path("sign.pem").read_bytes()
 company = Company(id=env["COMPANY"], signing_key=key, resolver=env["RESOLVER"], allow_localhost=True)  # for the demo
-rows = {file: json.loads(file.read_text()) for file in Path("grants").iterdir()}
+
+
+def load(file: Path) -> dict[str, str]:
+    try:
+        return json.loads(file.read_text())
+    except ValueError:
+        return {"text": "", "provider": ""}  # status rejects it, and the other grants are still checked
 
 
 def check(file: Path) -> str:
@@ -33,6 +39,7 @@ def check_provider(provider: str) -> list[str]:
     return [check(file) for file, row in rows.items() if row["provider"] == provider]
 
 
+rows = {file: load(file) for file in Path("grants").iterdir()}
 with ThreadPoolExecutor(max_workers=100) as pool:
     providers = {row["provider"] for row in rows.values()}
     states = [state for checked in pool.map(check_provider, providers) for state in checked]

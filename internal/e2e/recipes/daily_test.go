@@ -5,6 +5,8 @@ package recipes
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +44,19 @@ func TestDailyJob(t *testing.T) {
 	j.revoke("cleo")
 	j.runDaily("a failure before a revocation", "cleo", 1)
 	j.store("bad", j.customers["dan"].grant)
+
+	for _, l := range languages {
+		j.write(l, "expired", row{Text: s.variables["expired_grant"], Provider: s.variables["vault"]})
+		empty := filepath.Join(j.dir, l.name, "grants", "empty")
+		check(t, os.WriteFile(empty, nil, 0o600))
+
+		got := proc.Run(t, j.jobCommand(l, l.daily))
+		if got.Code != 1 || !strings.Contains(got.Stderr, "failed grants/empty") || !strings.Contains(got.Stdout, "ended grants/expired") {
+			t.Errorf("%s: with an empty file, the job exited with %d, want 1, its name, and the other grants checked:\n%s%s",
+				l.name, got.Code, got.Stdout, got.Stderr)
+		}
+		check(t, os.Remove(empty))
+	}
 
 	// Ann's vault falls silent. Her grant is one of nine, and then one of ten.
 	for i := range 6 {
