@@ -282,13 +282,16 @@ func (v validator) checkQuorum(c *Country) error {
 			"expected at least the quorum of witnesses that the zone requires, which is %d", listed, quorum)
 	}
 
-	// If half of the witnesses were enough, each half could cosign a different fork of the log.
 	witnesses := len(v.Witnesses(c))
-	noMajority := c.Serves() && quorum > 0 && 2*quorum <= witnesses
-	if witnesses > maxWitnesses || noMajority {
-		return fmt.Errorf("the quorum is %d of the country's %d witnesses: expected more than half of them, "+
-			"and a country can have at most %d witnesses. Raise the quorum, or name fewer countries in the field 'witnessedBy'",
-			quorum, witnesses, maxWitnesses)
+	if witnesses > maxWitnesses {
+		return fmt.Errorf("the country has %d witnesses: expected at most %d. Name fewer countries in the field 'witnessedBy'",
+			witnesses, maxWitnesses)
+	}
+
+	// If half of the witnesses were enough, each half could cosign a different fork of the log.
+	if c.Serves() && quorum > 0 && 2*quorum <= witnesses {
+		return fmt.Errorf("the quorum is %d of the country's %d witnesses: expected more than half of them. "+
+			"Raise the quorum of witnesses to %d, or name fewer countries in the field 'witnessedBy'", quorum, witnesses, witnesses/2+1)
 	}
 	return nil
 }

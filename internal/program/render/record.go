@@ -87,7 +87,7 @@ func Caveats(p *wire.Proof) (all []string) {
 		all = append(all, fmt.Sprintf("STALE as of %s: the resolver cannot reach its country", p.AsOf))
 	}
 	if p.Restarted != "" {
-		all = append(all, "the registry has restarted after its log "+p.Restarted+", and may have lost changes")
+		all = append(all, "a restore has ended the registry's log "+p.Restarted+", and may have lost changes")
 	}
 	if p.ZoneStale {
 		all = append(all, "the root zone was not confirmed for over a day (zoneStale)")

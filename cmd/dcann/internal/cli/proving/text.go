@@ -54,7 +54,7 @@ func describeProof(subject string, p resolver.Proof) []string {
 		fmt.Sprintf("log %s at size %d, %s", p.Origin, p.Size, cosigned),
 	}
 	if p.Restarted != "" {
-		lines = append(lines, fmt.Sprintf("WARNING: the registry was restored after its log %s, and may have lost changes", p.Restarted))
+		lines = append(lines, fmt.Sprintf("WARNING: a restore has ended the registry's log %s, and may have lost changes", p.Restarted))
 	}
 	return lines
 }

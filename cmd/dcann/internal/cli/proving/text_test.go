@@ -30,7 +30,7 @@ func TestEachProofHasItsOwnTime(t *testing.T) {
 log a.example/xa at size 7, no witness cosignature required
 provider of notes, films, as of 1970-01-01T00:00:02.000Z
 log b.example/xb at size 3, cosigned by the quorum "zone"
-WARNING: the registry was restored after its log old.example/xb, and may have lost changes`
+WARNING: a restore has ended the registry's log old.example/xb, and may have lost changes`
 	if got := strings.Join(proofLines(r), "\n"); got != want {
 		t.Errorf("got\n%s\nexpected\n%s", got, want)
 	}
