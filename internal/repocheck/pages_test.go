@@ -59,19 +59,25 @@ func TestPagesHideNoCommands(t *testing.T) {
 	}
 }
 
-// TestIndexListsPages checks that the index leads to every page, and the README to the index and the front pages.
+// TestIndexListsPages checks that each index leads to its pages, and the README to the registry's index and the front pages.
 func TestIndexListsPages(t *testing.T) {
 	t.Parallel()
-	const indexPage = "docs/README.md"
+	const registryIndex = "docs/README.md"
+	const appsIndex = "docs/apps/README.md"
 	readme := e2e.ReadFile(t, "README.md")
-	index := e2e.ReadFile(t, indexPage)
 
 	for _, page := range e2e.Pages(t)[1:] {
 		if path.Dir(page) == "docs" && !strings.Contains(readme, "]("+page+")") {
 			t.Errorf("README.md has no link to %s", page)
 		}
-		if page != indexPage && !strings.Contains(index, "]("+strings.TrimPrefix(page, "docs/")+")") {
-			t.Errorf("%s has no link to %s", indexPage, page)
+
+		index := registryIndex
+		if path.Dir(page) == path.Dir(appsIndex) && page != appsIndex {
+			index = appsIndex
+		}
+		target := strings.TrimPrefix(page, path.Dir(index)+"/")
+		if page != index && !strings.Contains(e2e.ReadFile(t, index), "]("+target+")") {
+			t.Errorf("%s has no link to %s", index, page)
 		}
 	}
 }
