@@ -90,7 +90,11 @@ func newVaultLsCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultLsOptions)
 	c := &cobra.Command{
 		Use:   "ls [STRAND[/FOLDER]]",
-		Short: "list your strands, or the files of one",
+		Short: "list your strands, or the files in a strand",
+		Long: `Without an argument, lists your strands with their vault, visibility and data classes. With a
+strand or a folder, lists its files with their size and modification time.
+
+--deleted lists the deleted and overwritten files that dcann vault undelete can still restore.`,
 		Example: `  dcann vault ls
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,

@@ -25,18 +25,21 @@ func newVaultExportCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export FILE",
 		Short: "export all your files, grants and receipts to a ZIP file",
-		Long: `Exports the files of all strands with their times and digests, your grants, and their receipts. The
-export contains no keys, and is not encrypted. If your vault disappears, dcann strand move
---from-copy restores the export to another provider.
+		Long: `Writes your files, grants and receipts to a ZIP file, with each file's time and digest. The export
+is not encrypted, and contains no keys. If your vault disappears, use dcann strand move --from-copy
+to restore the export at another provider.
 
-The export is read back before it gets its final name. If a file is damaged or a vault is
-unreachable, the command reports it, saves the rest, and fails. An incomplete export is discarded if
-it adds nothing to the one at FILE.
+The command verifies the export before it saves it as FILE. If a file is damaged or a vault is
+unreachable, the command exports everything else, reports what is missing, and fails. It discards
+an incomplete export that adds nothing to the existing FILE.
 
-Data in an existing export at FILE is preserved, unless you are known to have deleted or overwritten
-it. Files that changed without a record, as in your provider's own web app, are saved in
-NAME.replaced.TIME.zip. If anything else is missing, the whole old export is kept as NAME.TIME.zip.
-If a vault appears to have lost files, the new export gets that name instead, and the command fails.`,
+If FILE is an earlier export, the command replaces it. It drops an old file only if your wallet or
+your vault recorded that you deleted or overwrote that file. Other old data is kept:
+  - If files changed without such a record, for example in your provider's web app, their old
+    versions are saved in NAME.replaced.TIME.zip.
+  - If the new export lacks anything else, the earlier export is kept as NAME.TIME.zip.
+  - If a vault seems to have lost files, FILE stays unchanged. The new export is saved as
+    NAME.TIME.zip, and the command fails.`,
 		Example: `  dcann vault export copy.zip`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -19,14 +19,16 @@ func newClusterFoundCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "found --config FILE",
 		Short: "bootstrap a new registry on nodes that have manual-founding set",
-		Long: `Bootstraps a new registry on nodes that have manual-founding set, as the supplied container files
-do. Start all founding members, then run this command on one of them. It returns when that node is
-ready.
+		Long: `Bootstraps a new registry. Nodes with the setting manual-founding, which the supplied container
+files use, wait for this command. Start all founding nodes, then run the command on one of them. It
+returns when that node is ready.
 
-Run it only once per registry, and never from a deployment script. After losing all data, use
-dcann restore instead: a second bootstrap would sign, with the old name and key, that the existing
-passports do not exist. As a safeguard, if backup-dir is set, the command refuses to run if that
-location has files from any registry or cannot be listed.`,
+Run it only once per registry, and never from a deployment script. If a registry has lost all its
+data, use dcann restore instead. A second bootstrap would create an empty registry with the same
+name and key, which would sign proofs that the existing passports do not exist.
+
+As a safeguard, the command checks backup-dir, if it is set. It refuses to run if that location
+contains any registry's backups, or cannot be listed.`,
 		Example: `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
 		Args:    cli.Exactly(),
 	}

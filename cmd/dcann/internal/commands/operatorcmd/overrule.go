@@ -15,17 +15,17 @@ func newClusterOverruleCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "overrule --config FILE WITNESS",
 		Short: "resume signing the log despite a witness's objection",
-		Long: `Makes the registry sign its log again, despite a witness's objection. A registry stops signing when
-a witness claims to have cosigned a history that the log does not contain. dcann cluster status
-shows the witness's name.
+		Long: `Resumes signing checkpoints after a witness has objected. A registry stops signing when a witness
+claims to have cosigned entries that are not in the registry's log. dcann cluster status shows the
+witness's name.
 
-Run this on a voter, and only if you are sure that no node's files were rolled back to an earlier
-copy, such as a disk snapshot. If they were, the witness is right: the next checkpoint would prove a
-fork, and clients would reject the log permanently. In that case, use dcann backup and
-dcann restore to start a new log.
+First make sure that no node's files were rolled back, for example to a disk snapshot. After a
+rollback, the witness is right: the next checkpoint would fork the log, and clients would reject
+the log permanently. In that case, start a new log with dcann backup and dcann restore instead.
 
-The witness's unproven claims are ignored until it cosigns this log again. An objection that carries
-the log's own signature cannot be overruled.`,
+Run the command on a voter. The registry then ignores that witness's unproven claims until the
+witness cosigns the log again. You cannot overrule a witness that presents a conflicting checkpoint
+signed with the log's own key.`,
 		Example: `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:    cli.Exactly("WITNESS"),
 		RunE: func(c *cobra.Command, args []string) error {
