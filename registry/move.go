@@ -208,7 +208,7 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	}
 	if early := time.Duration(l.Moves[n].Closed-env.Now) * time.Millisecond; early > 0 {
 		return Lineage{}, &Error{Kind: Unavailable, RetryAfter: early,
-			Detail: fmt.Sprintf("the arrival is %s before the closing: the donor's clock is ahead", early)}
+			Detail: fmt.Sprintf("the arrival is %s before the closing: the source registry's clock is ahead", early)}
 	}
 
 	next := *l

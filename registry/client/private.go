@@ -60,7 +60,7 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 
 	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
 		return nil, unsupported{registry.Errorf(registry.Forbidden,
-			"the registry runs an older release, which cannot show granted strands (the non-public ones): "+
+			"the registry runs an older release, which cannot show private strands: "+
 				"ask its operator to upgrade")}
 	}
 	if err != nil {

@@ -115,7 +115,7 @@ func (c *Content) Succeeds(name Name, old *Content) error {
 	case c.Iss != old.Iss:
 		return invalid("the successor grant was issued by %s: expected one issued by %s", c.Iss, old.Iss)
 	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
-		return invalid("the successor grant must have the same grantee, epoch and nonce as the grant that it replaces, %s", name)
+		return invalid("the successor grant must have the same company, epoch and nonce as the grant that it replaces, %s", name)
 	case moreShapes || c.Since < old.Since:
 		return invalid("the successor grant covers more record shapes or earlier months than the grant %s that it replaces, "+
 			"which is not allowed", name)

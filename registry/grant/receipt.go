@@ -135,7 +135,7 @@ func (c *ReceiptContent) check() error {
 	case c.V != 1:
 		return invalid("the format version v is %d: expected 1", c.V)
 	case !isName(c.Grant):
-		return invalid("the receipt's field 'grant' is %.64q: expected the name of a grant", c.Grant)
+		return invalid("the receipt's field 'grant' is %.64q: expected a grant ID", c.Grant)
 	case c.Iat <= 0:
 		return invalid("invalid signing time iat: expected seconds since 1970")
 	case (c.Seq == 0) != (c.Event == EventGranted), c.Seq == 0 && c.Prev != "", c.Seq > 0 && !isName(c.Prev):

@@ -129,7 +129,7 @@ func (c *SignInContent) check() error {
 			"at most 5 minutes apart", c.Iat, c.Exp)
 	case (c.Provider != "" || c.Grant != "") && cmp.Or(badProvider, badGrant) != nil:
 		return invalid("the sign-in's field 'provider' or 'grant' is missing or invalid: " +
-			"expected a provider's identifier and the name of a grant, or neither")
+			"expected a provider's identifier and a grant ID, or neither")
 	}
 
 	return checkNonce("nonce", c.Nonce)

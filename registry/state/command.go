@@ -66,7 +66,7 @@ func CommandFor(o registry.Signed) CommandType {
 // applyLevel raises the level (the cluster version), and runs the migration of each level that it passes.
 func (a *applier) applyLevel(c *Command) (Result, error) {
 	if len(c.Bytes) != 4 {
-		return Result{}, c.unreadable(fmt.Errorf("the Raft command to raise the feature level is malformed: it has %d bytes: "+
+		return Result{}, c.unreadable(fmt.Errorf("the Raft command to raise the cluster version is malformed: it has %d bytes: "+
 			"expected 4", len(c.Bytes)))
 	}
 	level := binary.BigEndian.Uint32(c.Bytes)

@@ -139,6 +139,6 @@ func checkAdditions(all []addition, object any, level uint32) error {
 // same kind that a release without the feature returns.
 func levelTooLow(what string, needed, level uint32) error {
 	return registry.Errorf(registry.Invalid,
-		"%s: not available yet, as this registry is at level %d and the feature needs level %d: "+
-			"its operator can raise the level once all nodes are upgraded (dcann cluster upgrade)", what, level, needed)
+		"%s: not available yet, as this registry is at cluster version %d and the feature needs version %d: "+
+			"its operator can raise the cluster version once all nodes are upgraded (dcann cluster upgrade)", what, level, needed)
 }

@@ -285,7 +285,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 
 	// Moves need level 6.
 	old := fixtureAtLevel1(t, n.open(), fx.accreditationKey)
-	n.wantRefused(registry.Invalid, "level 6", errorOf(old.submitOp(old.signTransfer(old.createPassport(), "xb"))))
+	n.wantRefused(registry.Invalid, "needs version 6", errorOf(old.submitOp(old.signTransfer(old.createPassport(), "xb"))))
 }
 
 // An arrival needs the holder's signature, and the proof that the old country has closed this passport for this

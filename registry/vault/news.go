@@ -95,7 +95,7 @@ func (s *Session) fetchNews(ctx context.Context, after, parameters string) (n Ne
 	}
 	for _, c := range n.Changed {
 		if _, err := grant.ParseName(string(c.Grant)); err != nil {
-			return News{}, grant.Errorf(WrongGate, "the gate at %s sent an invalid list of changes: %.80q is not the name of a grant",
+			return News{}, grant.Errorf(WrongGate, "the gate at %s sent an invalid list of changes: %.80q is not a grant ID",
 				s.Gate.Issuer, c.Grant)
 		}
 	}

@@ -25,7 +25,7 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Quota), errors.Is(err, registry.Internal), ctx.Err() != nil:
 		return bare, errors.Join(err, ctx.Err())
 	case err != nil: // a registry of an earlier release
-		m.say("WARNING: the old registry does not show the granted (non-public) strands, "+
+		m.say("WARNING: the old registry does not show the private strands, "+
 			"so only those known to this wallet are moved (%d): %v",
 			len(m.granted), err)
 	default:
@@ -70,12 +70,12 @@ func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 
 	there, err := m.Recipient.Private(ctx, m.ID, m.To, m.Key)
 	if err != nil {
-		m.say("WARNING: it is not known whether the non-public strands have arrived in the new country: %v", err)
+		m.say("WARNING: it is not known whether the private strands have arrived in the new country: %v", err)
 		return
 	}
 	for _, d := range granted {
 		if !slices.ContainsFunc(there.Strands, func(s wire.Strand) bool { return s.Digest == d.Digest }) {
-			m.say("WARNING: the granted strand %q did not arrive in country %s with the passport: remove the strand, "+
+			m.say("WARNING: the private strand %q did not arrive in country %s with the passport: remove the strand, "+
 				"add it again, and have its provider accept it",
 				d.Strand.ID, m.To)
 		}

@@ -33,7 +33,7 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	case err != nil:
 		return fmt.Errorf("userinfo: %.300s", err)
 	case info.Subject != account:
-		return errors.New("the login provider's userinfo response describes a different account than the ID token")
+		return errors.New("the identity provider's userinfo response describes a different account than the ID token")
 	}
 
 	var more map[string]any

@@ -91,8 +91,8 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newFixture(t)
 	tests := map[string]func(*attestor.Provider){
-		"no pushed_authorization_request_endpoint":         func(p *attestor.Provider) { p.Push = true },
-		"ES256, but the login provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },
+		"no pushed_authorization_request_endpoint":            func(p *attestor.Provider) { p.Push = true },
+		"ES256, but the identity provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },
 	}
 
 	for want, change := range tests {

@@ -99,7 +99,7 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 		answer, err = l.post(ctx, form, false)
 	}
 	if err == nil && answer.URI == "" {
-		err = fmt.Errorf("the login provider says %.60q: %.200q", answer.Error, answer.Description)
+		err = fmt.Errorf("the identity provider says %.60q: %.200q", answer.Error, answer.Description)
 	}
 	return answer.URI, err
 }
@@ -121,7 +121,7 @@ func (l *login) post(ctx context.Context, form url.Values, basic bool) (p pushed
 	}
 	defer answer.Body.Close()
 	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), &p) != nil {
-		return p, fmt.Errorf("the login provider answers with status %d, and no JSON", answer.StatusCode)
+		return p, fmt.Errorf("the identity provider answers with status %d, and no JSON", answer.StatusCode)
 	}
 	return p, nil
 }

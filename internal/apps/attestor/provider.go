@@ -71,10 +71,10 @@ func (p Provider) discover(ctx context.Context) (*login, error) {
 	switch algorithms := l.offers.Algorithms; {
 	case err != nil:
 	case l.Push && l.offers.PushURL == "":
-		err = errors.New("the login provider's metadata has no pushed_authorization_request_endpoint, " +
+		err = errors.New("the identity provider's metadata has no pushed_authorization_request_endpoint, " +
 			"which the setting 'oidc-push' needs")
 	case l.Key != nil && len(algorithms) > 0 && !slices.Contains(algorithms, string(l.algorithm())):
-		err = fmt.Errorf("the key in the setting 'oidc-client-key' is for the algorithm %s, but the login provider accepts only %s",
+		err = fmt.Errorf("the key in the setting 'oidc-client-key' is for the algorithm %s, but the identity provider accepts only %s",
 			l.algorithm(), strings.Join(algorithms, ", "))
 	}
 	if err != nil {
@@ -137,7 +137,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	case answer.Get("error") == "access_denied":
 		return nil, refuse("access_denied", "you did not log in")
 	case answer.Has("error"):
-		return nil, fmt.Errorf("the login provider says %.60q: %.200q", answer.Get("error"), answer.Get("error_description"))
+		return nil, fmt.Errorf("the identity provider says %.60q: %.200q", answer.Get("error"), answer.Get("error_description"))
 	}
 
 	ctx = oidc.ClientContext(ctx, l.Client)
@@ -152,7 +152,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	case err != nil:
 		return nil, err
 	case id.Nonce != p.Nonce || id.Subject == "":
-		return nil, errors.New("the login provider's ID token has the nonce of another login, or lacks the claim 'sub'")
+		return nil, errors.New("the identity provider's ID token has the nonce of another login, or lacks the claim 'sub'")
 	}
 
 	var claims map[string]any
@@ -188,7 +188,7 @@ func (l *login) exchange(ctx context.Context, origin string, p pending, code str
 }
 
 var errNoAuthTime = errors.New("the ID token has no auth_time claim (in seconds), " +
-	"so the attestor cannot confirm that the login is fresh: configure the login provider to add that claim for this client, " +
+	"so the attestor cannot confirm that the login is fresh: configure the identity provider to add that claim for this client, " +
 	"or use a provider that honours max_age")
 
 // clockSkew is how far the identity provider's clock may be behind.
@@ -203,7 +203,7 @@ func checkAuthTime(claims map[string]any, begun time.Time) error {
 		return errNoAuthTime
 	case seconds < float64(begun.Add(-clockSkew).Unix()):
 		return fmt.Errorf("the ID token's auth_time is %.0f s before the login began: "+
-			"the login provider did not prompt for a new login, or a clock is wrong",
+			"the identity provider did not prompt for a new login, or a clock is wrong",
 			float64(begun.Unix())-seconds)
 	}
 	return nil

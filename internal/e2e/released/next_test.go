@@ -129,7 +129,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	// A field that is tied to the next level is refused by every node.
 	motto := newCreateOpWith(t, "Motto")
 	tests := []string{
-		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
+		fmt.Sprintf("record.Motto: not available yet, as this registry is at cluster version %d and the feature needs version %d",
 			state.MaxLevel, state.MaxLevel+1),
 		"record.Motto",   // n2 forwards it to n1
 		"unknown member", // n3 cannot parse it

@@ -109,7 +109,7 @@ export async function readGrant(text) {
     isLifetime(content.iat, content.exp, maxLifeDays * day),
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
-  ensure(content.replaces === undefined || isName(content.replaces), 'replaces: expected the name of a grant')
+  ensure(content.replaces === undefined || isName(content.replaces), 'replaces: expected a grant ID')
 
   const linksAlone = content.links !== undefined && content.paths === undefined
   ensure(linksAlone || isUniqueList(content.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')

@@ -83,7 +83,7 @@ export async function readReceipt(text) {
   for (const [member, isValid] of Object.entries(eventMembers)) {
     ensure(isValid(content[member]), `${member} ${quote(content[member])} has the wrong form`)
   }
-  ensure(isName(content.grant) && isTime(content.iat), 'expected the name of a grant, and a time')
+  ensure(isName(content.grant) && isTime(content.iat), 'expected a grant ID, and a time')
 
   const isFirst = content.seq === 0 && content.prev === undefined
   const hasPrevious = Number.isSafeInteger(content.seq) && content.seq > 0 && isName(content.prev)

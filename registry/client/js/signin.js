@@ -48,7 +48,7 @@ export async function readSignIn(text) {
   if (provider !== undefined || grant !== undefined) {
     ensure(
       isID(provider) && isName(grant),
-      "provider and grant: expected a provider's identifier and the name of a grant, or neither",
+      "provider and grant: expected a provider's identifier and a grant ID, or neither",
     )
   }
   return signIn

@@ -81,7 +81,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	}
 
 	h.expectExit(program.ExitOK, "name a rotation key with --key", h.onNewDevice("strand", "list", h.id)...)
-	h.expectStdoutMatches(`granted strand added, changed or removed`, h.onNewDevice("passport", "history", h.id)...)
+	h.expectStdoutMatches(`private strand added, changed or removed`, h.onNewDevice("passport", "history", h.id)...)
 	h.expectExit(program.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
 
 	// With a rotation key, a new device can list and remove it.

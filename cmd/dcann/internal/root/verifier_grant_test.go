@@ -46,7 +46,7 @@ func TestVerifyGrantOffline(t *testing.T) {
 
 		verify(bundle, file).expect(program.ExitOK, "the passport "+alice+" has signed it", "for the company "+string(shop),
 			"it allows read: Age, for Marketing", "under s/1", "until "+began.Add(24*time.Hour).UTC().Format(time.RFC3339),
-			"only the gate of her vault knows whether she has revoked", "!WARNING", "!removed since")
+			"only the vault's gate knows whether the holder has revoked", "!WARNING", "!removed since")
 		verify(good, bundle).expect(program.ExitOK, "has signed it")
 		verify("-o", "json", bundle, p.writeFile("fetched.json", `{"grant": "`+good+`"}`)).expect(program.ExitOK, `"nonce": "n"`)
 

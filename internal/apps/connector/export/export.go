@@ -133,7 +133,7 @@ func (r *run) work(ctx context.Context, l *lane) {
 		}
 
 		got := reading{refusal: &api.Problem{Reason: vault.Unreachable, Temporary: true,
-			Detail: "not tried: her vault has failed for several customers in a row"}}
+			Detail: "not tried: the customer's vault has failed for several customers in a row"}}
 		var err error
 		if l.outages.Load() < Workers {
 			s.reset()

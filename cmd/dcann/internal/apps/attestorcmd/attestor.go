@@ -174,7 +174,7 @@ func (r *role) checkProvider() error {
 		if theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
 			return program.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
 				"where OURS is a claim that this attestor confirms (these depend on --kind), "+
-				"and THEIRS is the login provider's name for that claim", pair)
+				"and THEIRS is the identity provider's name for that claim", pair)
 		}
 	}
 	return nil

@@ -39,10 +39,10 @@ func newBackupCommand(a *program.Session) *cobra.Command {
 		Long: `Writes a consistent snapshot of a running gate's places, files, grants and receipts. The backup
 contains all your customers' data, but not the gate's keys or files stored in --upstream.
 
-A restore replays later revocations, deletions and blocks from the gate's journal (--revocations).
-So each backup to a directory or bucket also copies the whole journal. --journal copies only new
-journal entries: run it every minute on every gate. It works while the gate is stopped, and ignores
---keep.
+A restore replays later revocations, deletions and blocks from the gate's revocation journal
+(--revocations). So each backup to a directory or bucket also copies the whole journal. --journal
+copies only new journal entries: run it every minute on every gate. It works while the gate is
+stopped, and ignores --keep.
 
 If a file is damaged, the other files are still backed up, and the exit code is 1.`,
 		Example: `  dcann gate backup --config /etc/dcann/gate.yaml --keep 7

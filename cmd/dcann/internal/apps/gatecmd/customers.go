@@ -266,7 +266,7 @@ func confirmFlag(a *program.Session, c *cobra.Command) func(ctx context.Context,
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 		if of.Status == "" {
-			lines = []string{fmt.Sprintf("the store has no customer %s, but her orphaned files may remain (%d found so far)", of.Passport, of.Files)}
+			lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files may remain (%d found so far)", of.Passport, of.Files)}
 		}
 		if of.Places > 0 && of.Files == 0 {
 			lines = append(lines, "files at an upstream are not counted")
@@ -287,7 +287,7 @@ func newPurgeCommand(a *program.Session) *cobra.Command {
 		Long: `Permanently removes a customer's deleted and overwritten file versions. The gate normally keeps them
 for four days, which can fill the quota. After a purge, the customer cannot undelete them. Current
 files are not affected. The versions stay purged after a restore, provided that it replays the
-gate's journal.
+gate's revocation journal.
 
 Verify independently that the request comes from the customer. Wallets cannot purge, because a thief
 with the device could then destroy data permanently.`,

@@ -19,9 +19,10 @@ func newDamagedCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "damaged",
 		Short: "list the files whose content is missing or has changed",
-		Long: `Lists the damaged files found by reads, backups and the weekly scrub, with the time, cause, blob,
-passport and file name. To repair a file, copy a good version of its blob into the bucket or
-DATA/files. The gate rechecks it within an hour. With --upstream, the gate cannot detect damage.`,
+		Long: `Lists the damaged files found by reads, backups and the weekly integrity check, with the time,
+cause, blob, passport and file name. To repair a file, copy a good version of its blob into the
+bucket or DATA/files. The gate rechecks it within an hour. With --upstream, the gate cannot detect
+damage.`,
 		Example: "  dcann gate file damaged --config gate.yaml --scrub",
 		Args:    cli.Exactly(),
 	}

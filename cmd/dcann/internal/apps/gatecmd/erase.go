@@ -28,7 +28,7 @@ func newEraseCommand(a *program.Session) *cobra.Command {
 		Long: `Permanently erases a customer. It revokes their grants, and deletes their places, files, deleted
 versions, grants, receipts, label and usage. With --upstream, it also deletes their folders there.
 This cannot be undone, so export their usage for the final bill first. The customer stays erased
-after a restore, provided that it replays the gate's journal.
+after a restore, provided that it replays the gate's revocation journal.
 
 Finding orphaned files (see dcann gate file orphans) and a few other leftovers requires a scan of
 the whole vault. Unless the vault is tiny, the scan runs in the background, and the command says so.
@@ -66,10 +66,10 @@ func runErase(ctx context.Context, o *operator, in call) error {
 	}
 
 	if done.Held != "" {
-		o.Say("WARNING: her files stay in the bucket for now: %s", done.Held)
+		o.Say("WARNING: the customer's files stay in the bucket for now: %s", done.Held)
 	}
 	if done.Searching {
-		o.Say("still waiting: the search of the whole vault for her orphaned files, her invitation and other remains. "+
+		o.Say("still waiting: the search of the whole vault for the customer's orphaned files, invitation and other remains. "+
 			"The gate does it in the background, and logs its end for the customer %s. To search now, use --wait", gate.Alias(in.Passport))
 	} else if in.Quick {
 		o.warnOfOrphans(ctx)
@@ -78,13 +78,14 @@ func runErase(ctx context.Context, o *operator, in call) error {
 	if !done.Known {
 		o.Say("WARNING: this gate does not know the passport. Unless you have erased this customer before, " +
 			"here or at another gate, this is the wrong passport: " +
-			`find hers with "dcann gate customer list"`)
+			`find the right one with "dcann gate customer list"`)
 		if done.Searching {
 			return o.Did(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
 		}
 		return o.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
 	}
-	return o.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", in.Passport)
+	return o.Did(done, "erased %s; earlier backups still have the customer's data, "+
+		"so keep the revocation journal while you keep them", in.Passport)
 }
 
 // erase answers pathErase.

@@ -17,7 +17,8 @@ func newPromoteCommand(a *program.Session) *cobra.Command {
 		Long: `Confirms that this gate replaces the original, so that its background jobs may delete data in the
 bucket or upstream. Never start the original afterwards.
 
-Run it after you restore a gate, switch to a copy of the database, or give all gates new journals.
+Run it after you restore a gate, switch to a copy of the database, or give all gates new
+revocation journals.
 Until then, the gate serves requests but its jobs delete nothing there, because it cannot tell
 whether the original is lost or only stopped.
 

@@ -89,7 +89,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 		if err != nil && opts.keyFile != "" {
 			return err
 		} else if err != nil {
-			s.Say("WARNING: your granted strands are not shown: %v", err)
+			s.Say("WARNING: your private strands are not shown: %v", err)
 		}
 		v.Granted = slices.DeleteFunc(list, func(l listedStrand) bool { return l.Visibility != registry.Granted })
 	}

@@ -39,7 +39,7 @@ func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool)
 	}
 	if key.Retired != nil {
 		v.Warnings = append(v.Warnings, fmt.Sprintf("the key %s was retired at %s. Whoever has it can backdate a grant: "+
-			"rely on this one only if you received it before then, or from her gate", key.ID, date(*key.Retired)))
+			"rely on this one only if you received it before then, or from the holder's gate", key.ID, date(*key.Retired)))
 	}
 	return v, nil
 }
@@ -104,8 +104,9 @@ func describeGrant(v *render.ProvedView, g *grant.Grant) {
 	}
 	v.AddProved("it lasts from %s until %s", date(g.Iat), date(g.Exp))
 
-	v.AddNotProved("that it is still in force: only the gate of her vault knows whether she has revoked or replaced it")
-	v.AddNotProved("that its paths are hers, and that its provider and company are accredited: the gate checks these at each read")
+	v.AddNotProved("that it is still in force: only the vault's gate knows whether the holder has revoked or replaced it")
+	v.AddNotProved("that its paths are the holder's, and that its provider and company are accredited: " +
+		"the gate checks these at each read")
 	if len(g.Links) > 0 {
 		v.AddNotProved("that attestors have signed its identity links")
 	}
