@@ -20,9 +20,9 @@ import (
 // history, and responds with the status Moved and a pointer (To) to the next country. It eventually purges the history,
 // and keeps only the pointer.
 //
-// An answer's Openings holds the number (Count) and hash of the passport's log entries in each country: in every
-// country that it has left, as of the move, and in the answer's own country. Comparing them shows whether two
-// countries' answers are consistent.
+// An answer's Openings holds the number (Count) and hash of the passport's log entries per country. It covers the
+// answer's own country and every country that the passport has left. For a country that it has left, the values are
+// those at the time of the move. Comparing Openings shows whether two countries' answers are consistent.
 
 // Query holds the options of one Find call. Resolve uses the zero Query.
 type Query struct {

@@ -42,8 +42,9 @@ type Options struct {
 	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without
 	// a new request, for 1 s at first and for up to 20 s if the failure persists. After three records in a row are
 	// unreachable, the backoff applies to the whole country. Its cached answers are then returned at once, marked as
-	// stale, while a background fetch probes the country. Callers without a cached answer wait for that probe. Under
-	// steady traffic, single lookups wait only 1.25 s if the probe gets no response.
+	// stale, while a background fetch probes the country. Callers without a cached answer wait for that probe. If the
+	// breaker rejected a fetch shortly before the probe, the outage probably continues. A lookup outside a Batch then
+	// waits only 1.25 s if the probe gets no response.
 	Backoff bool
 
 	// OnFetch is called after each fetch from a country. failure is nil if the answer was proved. For a followed log,

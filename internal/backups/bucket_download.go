@@ -20,7 +20,7 @@ type download struct {
 	file   File
 	began  time.Time
 	offset int64
-	probes int // how many substitutes have been probed
+	probes int // how many times a substitute (a file that can be read instead of this one) was probed; selects the next one
 
 	body   io.ReadCloser      // the response body of the current request, or nil
 	start  int64              // the offset at which the current request started

@@ -62,8 +62,8 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 	return file.commit(name)
 }
 
-// record adds a file to the node's manifest. A failure is only a warning: the node may just have been lost, and then the
-// file is needed.
+// record adds a file to the node's manifest. A failure is only a warning: it may mean that the node has died, which is
+// when this backup is needed most.
 func (j job) record(name string, size int64) {
 	if j.source.Record == nil {
 		return

@@ -24,7 +24,9 @@ type Event struct {
 
 	// For all types except seals.
 	Subject Subject `json:"subject,omitzero"`
-	Seq     *uint64 `json:"seq,omitzero"` // an operation's seq; for any other object, the number of earlier ones
+	// Seq is an operation's seq. Statuses, policies and root zone versions are each numbered separately: for them, Seq
+	// is how many the log already had for this subject.
+	Seq *uint64 `json:"seq,omitzero"`
 
 	// Only for organisations and policies. A policy has no ID.
 	ID        registry.ID   `json:"id,omitzero"`

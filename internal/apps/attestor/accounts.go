@@ -65,8 +65,9 @@ func keyOf(account string) []byte {
 	return sum[:]
 }
 
-// link durably links the account to want. If the account has an unexpired link to another passport, link changes nothing
-// and returns that link. A link to the passport gone is overwritten regardless.
+// link durably links the account to want. If the account has an unexpired link to another passport, link changes
+// nothing and returns that link. The exception is a link to the passport named by the parameter gone: that link is
+// overwritten even if it has not expired.
 func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Time) (other Link, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
@@ -129,7 +130,7 @@ func (a *Accounts) remove(match func(key []byte, l Link) bool) (removed []Link, 
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
 		for _, key := range keys {
-			if l, ok := matches(key, links.Get(key)); ok { // a login may have renewed it
+			if l, ok := matches(key, links.Get(key)); ok { // check again, because a login may have renewed the link since the search
 				if err := links.Delete(key); err != nil {
 					return err
 				}

@@ -3,8 +3,8 @@
 //
 //	wallet ─authorize─▶ attestor ─▶ login ─callback─▶ attestor ─code─▶ wallet ─token─▶ attestation
 //
-// A login in progress is kept in a sealed cookie, and an authorization code in memory. The attestor stores only which
-// account is linked to which passport, and no claims. Start reading at login.go.
+// A login in progress is kept in an encrypted cookie. Authorization codes are kept in memory. The attestor stores only
+// which account is linked to which passport, and no claims. Start reading at login.go.
 package attestor
 
 import (
@@ -98,7 +98,9 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("Access-Control-Expose-Headers", "Date")
 	}
 
-	if r.URL.Path == pathKeys && a.Provider.Key != nil { // served even when not ready, because the operator must register this key first
+	// The key is served even when the attestor is not ready, because the operator must first register it with the
+	// identity provider.
+	if r.URL.Path == pathKeys && a.Provider.Key != nil {
 		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})
 		return
 	}

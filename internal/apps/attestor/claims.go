@@ -18,9 +18,10 @@ var refusedStatus = regexp.MustCompile(`^40[013]\b`)
 
 var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access token")
 
-// addUserInfo adds the claims that many identity providers omit from the ID token. AD FS and Entra ID can reject their own
-// access token at the userinfo endpoint; the error is then errUserInfoRefused. An outage returns a different error,
-// because ignoring it would give the holder an incomplete link.
+// addUserInfo adds the claims that many identity providers omit from the ID token. AD FS and Entra ID can reject their
+// own access token at the userinfo endpoint; the error is then errUserInfoRefused. The caller tolerates that error, and
+// uses only the ID token. An outage returns a different error, because tolerating an outage would give the holder an
+// identity link with claims missing.
 func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
 	if l.oidc.UserInfoEndpoint() == "" {
 		return nil
@@ -49,7 +50,8 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return nil
 }
 
-// unverify removes the flags that mark a claim as verified, under both the identity provider's name for it and ours.
+// unverify removes the flags that mark a claim as verified, under both the identity provider's name for the claim and
+// our name.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
 		name, ok := strings.CutSuffix(flag, "_verified")
@@ -80,7 +82,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		if theirs[name] != nil { // the flag under our name refers to the identity provider's own claim of that name
+		if theirs[name] != nil { // the identity provider has its own claim with this name, and otherFlag describes that claim
 			otherFlag = nil
 		}
 

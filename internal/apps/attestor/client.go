@@ -58,7 +58,7 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
-		audience = l.Issuer // with pushed requests, the issuer must be accepted (RFC 9126, section 2); FAPI 2.0 accepts nothing else
+		audience = l.Issuer // a provider with pushed requests must accept this audience (RFC 9126, section 2); FAPI 2.0 allows no other
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
 		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // only strings and numbers, so it cannot fail
@@ -94,7 +94,8 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 	}
 
 	answer, err := l.post(ctx, form, l.secret() != "")
-	if err == nil && answer.Error == "invalid_client" && l.secret() != "" { // no metadata says whether to use Basic or the form
+	if err == nil && answer.Error == "invalid_client" && l.secret() != "" {
+		// The metadata does not say whether the secret goes in Basic authentication or in the form, so try the form too.
 		form.Set("client_secret", l.secret())
 		answer, err = l.post(ctx, form, false)
 	}

@@ -24,9 +24,9 @@ const (
 	cookieName = "dcann-attestor-login"
 )
 
-// pending is a login in progress. It is sealed in a cookie, so anonymous requests cannot fill the server's memory.
-// The cookie also ensures that the identity provider's response is valid only in the browser that started the
-// login.
+// pending is a login in progress. It is kept in an encrypted cookie rather than on the server, so anonymous requests
+// cannot fill the server's memory. The cookie also ensures that the identity provider's response is valid only in the
+// browser that started the login.
 type pending struct {
 	// From the wallet.
 	Passport                   registry.ID
@@ -77,7 +77,8 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// complete checks the parameters whose errors can be reported to the wallet, and sets the passport and the kind.
+// complete checks the remaining parameters, and sets p.Passport and p.Kind. The caller has already checked redirect_uri
+// and state, so it can report these errors to the wallet by a redirect.
 func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	passport, badID := registry.ParseID(q.Get("client_id"))
 	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })

@@ -90,7 +90,7 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 	}
 	endpoint := l.oidc.Endpoint()
 	if l.Key != nil {
-		endpoint.AuthStyle = oauth2.AuthStyleInParams // or the library would first try an empty password
+		endpoint.AuthStyle = oauth2.AuthStyleInParams // otherwise oauth2 would first try Basic authentication with an empty password
 	}
 	return &oauth2.Config{ClientID: l.ClientID, ClientSecret: l.secret(), Endpoint: endpoint,
 		RedirectURL: origin + attest.PathCallback, Scopes: append([]string{oidc.ScopeOpenID}, scopes...)}
@@ -194,7 +194,7 @@ var errNoAuthTime = errors.New("the ID token has no auth_time claim (in seconds)
 // clockSkew is how far the identity provider's clock may be behind.
 const clockSkew = time.Minute
 
-// checkAuthTime checks that the login is fresh. Requesting that is not enough, because a browser can remove
+// checkAuthTime checks that the login is fresh. Requesting a fresh login is not enough, because a browser can remove
 // prompt and max_age from the URL.
 func checkAuthTime(claims map[string]any, begun time.Time) error {
 	seconds, ok := claims["auth_time"].(float64)

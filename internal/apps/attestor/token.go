@@ -44,7 +44,7 @@ type codes struct {
 	assertions map[string]time.Time // used assertions, with their expiry times
 }
 
-// add returns a new code. It invalidates the account's previous code, so one customer cannot fill the table.
+// add returns a new code. It invalidates the account's previous code, so one customer cannot use up maxCodes.
 func (c *codes) add(i issued) (string, *refusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,8 +78,8 @@ func (c *codes) take(code string, now time.Time) (issued, bool) {
 	return i, true
 }
 
-// settle deletes a reserved code. If err is a server-side failure, it releases the code instead, so that the
-// wallet can retry.
+// settle deletes a reserved code. If err is a server-side failure, it only removes the reservation, so that the wallet
+// can retry.
 func (c *codes) settle(code string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -40,7 +40,7 @@ type Config struct {
 	Providers func(context.Context) ([]registry.ID, error)
 
 	Poll       time.Duration // how often the gates are polled for receipts
-	Wait       time.Duration // how long unreadable answers can delay a table, from the first attempt
+	Wait       time.Duration // how long unreadable answers can delay a table, from the first attempt to publish it
 	MaxMembers int           // per gate
 	Log        *slog.Logger
 	Now        func() time.Time
@@ -52,7 +52,7 @@ type Coalition struct {
 	store     store
 	founded   time.Time // when the store was created
 	questions []byte
-	offer     atomic.Pointer[offer]   // nil until the coalition's record has been proved
+	offer     atomic.Pointer[offer]   // nil until prepare has verified the coalition's record
 	table     atomic.Pointer[release] // the newest stored table, or nil
 	marker    atomic.Pointer[marker]
 
@@ -138,8 +138,9 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's verified record allows its offer, and signs the offer. Without this check, the
-// gates would reject all grants of a suspended coalition, and it would waste a period on an empty table.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. The gates reject all
+// grants of a suspended coalition. Without this check, such a coalition would publish an empty table, and a period can
+// have only one table.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
@@ -181,8 +182,8 @@ func (c *Coalition) Status() Status {
 	return s
 }
 
-// note updates the status. change must replace a map or a Count rather than modify it, because
-// copies of the status share them.
+// note updates the status. The change function must replace a map or a Count rather than modify it, because copies of
+// the status share them.
 func (c *Coalition) note(change func(*Status)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

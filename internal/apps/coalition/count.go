@@ -51,7 +51,7 @@ const (
 
 // reading is the result of reading one member.
 type reading struct {
-	from, at member // from is the stored member; at is the same, or its last successor
+	from, at member // from is the stored grant; at is its last successor, or equals from if it was not replaced
 	outcome  Outcome
 	passport registry.ID
 	iat      int64
@@ -92,7 +92,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	err := scan(ctx, c.store, member{provider: provider}.key(), func(name string, learned int64) {
 		m := member{provider, grant.Name(name)}
 		r := reading{from: m, at: m}
-		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // expired, even if its gate is gone and never says so
+		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // the grant must have expired, even if its gate is gone and cannot report that
 			r.outcome = Ended
 		}
 		all = append(all, r)
@@ -152,7 +152,8 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 			return BadAnswer
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
-		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent): // one member must not hold up all tables
+		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
+			// These errors are temporary, but treating them as Unread would let one member delay every table.
 			return Refused
 		case mayPass(err):
 			return Unread
@@ -163,7 +164,7 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 	return Unread
 }
 
-// mayPass reports whether err is an outage.
+// mayPass reports whether err is temporary, such as an outage or a timeout.
 func mayPass(err error) bool {
 	return err != nil && (vault.Temporary(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled))
 }
@@ -216,8 +217,8 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	return text, err
 }
 
-// tidy removes the members whose grants have ended or have the wrong terms. It swaps a replaced grant for its successor,
-// once the successor has been read and its gate has room.
+// tidy removes the members whose grants have ended or have the wrong terms. If a grant was replaced, tidy stores the
+// successor in its place, once the successor has been read and the successor's gate has room.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added := map[registry.ID][]change{}

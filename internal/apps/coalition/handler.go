@@ -70,8 +70,8 @@ func (c *Coalition) Handler() http.Handler {
 	})
 }
 
-// join adds the grant that a returning browser names. This way a member is counted even if no registry lists the
-// member's vault to the coalition.
+// join adds a member when the wallet redirects the holder's browser back with a grant. Polling alone would miss a new
+// member whose vault provider is not listed by Config.Providers.
 func (c *Coalition) join(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), readTakes)
 	defer cancel()

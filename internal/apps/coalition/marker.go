@@ -17,7 +17,7 @@ import (
 // survives a rollback of the store. No table is served until the marker covers its period.
 type marker struct {
 	V      int       `json:"v"`
-	Since  time.Time `json:"since"`           // when the file was created; earlier tables are unknown
+	Since  time.Time `json:"since"`           // when the file was created; tables published before then are not recorded
 	Period string    `json:"period,omitzero"` // the last published period
 	End    time.Time `json:"end,omitzero"`    // the end of that period
 }

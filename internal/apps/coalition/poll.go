@@ -24,7 +24,7 @@ const (
 // news is the result of a poll.
 type news struct {
 	revoked  map[member]bool
-	away     int           // gates whose receipts were not fully read; even one without members may have new ones
+	away     int           // gates whose receipts were not fully read; includes gates with no members, as someone may have joined
 	unlisted error         // the error from listing the providers, if the list is incomplete
 	crowded  []registry.ID // gates at which a grant was dropped because of MaxMembers
 }
@@ -135,7 +135,8 @@ func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor s
 	return revoked, context.DeadlineExceeded
 }
 
-// pollDropped rereads a gate's receipts from the first dropped grant, if the gate now has room for more members.
+// pollDropped rereads a gate's receipts from the first grant that was dropped because of MaxMembers. It does so only if
+// the gate now has room for more members.
 func (c *Coalition) pollDropped(ctx context.Context, provider registry.ID) error {
 	cursor, err := c.store.rewind(ctx, provider, c.MaxMembers)
 	if err != nil {
@@ -154,8 +155,9 @@ type batch struct {
 	lines   int
 }
 
-// readReceipts reads one batch of receipts. On error, it also returns what it has read. A replaced grant remains a
-// member until a count follows it to its successor, because the successor may be at an unlisted gate.
+// readReceipts reads one batch of receipts. On error, it also returns what it has read. A replaced grant is not removed
+// here, because its successor may be at a gate that Config.Providers does not list. The grant stays a member until a
+// count finds the successor.
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, batchTakes)
 	defer cancel()

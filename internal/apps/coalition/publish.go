@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// recountAfter is the delay after a count that was not published. Members see each count as an access to their data.
+// recountAfter is how long Step waits to count again after a count that was not published. The delay is long because
+// members see each count as an access to their data.
 const recountAfter = time.Hour
 
 // Count is the result of reading all members once.
@@ -53,8 +54,8 @@ func (c *Coalition) Run(ctx context.Context) {
 }
 
 // Step polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read,
-// publishing is delayed for up to Config.Wait. The table is then published without them. Earlier answers are not
-// reused, because their grants may have been revoked.
+// publishing is delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count
+// are not reused, because their grants may have been revoked.
 //
 // A period that began before the marker was created may already have a table, so only Publish can publish it.
 func (c *Coalition) Step(ctx context.Context) error {
@@ -89,7 +90,7 @@ func (c *Coalition) Step(ctx context.Context) error {
 				"the data directory was created after the period began, "+
 				"so an earlier installation may have published the table already. If none did, run dcann coalition publish",
 				period.Name)
-		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // the last count has already freed all the room that it could
+		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // another count would not help: the last one already removed the ended grants
 			return noRoom(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
 			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
@@ -129,9 +130,9 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 	return count, err
 }
 
-// next returns the period to publish next. That period always starts after the last published one, even if the clock
-// is wrong or the length of periods has changed. If several periods have ended, next returns the latest, because only
-// current answers can be read.
+// next returns the period to publish next. That period always starts after the last published one, even if the clock is
+// wrong or the length of periods has changed. If several periods have ended, next returns the latest, because only the
+// members' current answers can be read, and those do not describe the earlier periods.
 func (c *Coalition) next() compare.Period {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
@@ -170,17 +171,17 @@ type lacking struct {
 }
 
 // noRoom returns the error for a table that is delayed by a gate with too many members. At such a gate, each member
-// displaces another. One member's answer could then change two counts, but the noise hides a change in only one
-// (DESIGN 16.3).
+// takes a place that another would have had. One member's presence could then change two of the table's counts, but the
+// noise is only sized to hide a change in one (DESIGN 16.3).
 func noRoom(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
 		period.Name)
 }
 
-// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every
-// count as an access, so publish does not start one that is known to fail. The exception is a gate with too many
-// members, because counting removes ended grants and so frees room.
+// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see
+// every count as an access, so publish does not start one that is known to fail. The exception is a gate with too many
+// members, because a count removes ended grants and so may make room at that gate.
 func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, may lacking) (*Count, error) {
 	if !may.away {
 		if err := whole(period, n, 0); err != nil {
@@ -255,7 +256,8 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	return count, nil
 }
 
-// load reads the newest table from the store. A commit that returned an error may still have stored one.
+// load reads the newest table from the store. The table in memory can be out of date, because a commit that returned an
+// error may still have stored a table.
 func (c *Coalition) load(ctx context.Context) error {
 	return c.Rows.View(ctx, func(rows storage.Reader) error {
 		var r release

@@ -58,7 +58,7 @@ type change struct {
 	member
 	live  bool
 	after string // if the change comes from a receipt: the cursor before that receipt
-	swap  bool   // it replaces a member at the same gate, which is removed next, so it may exceed the limit
+	swap  bool   // the new member replaces one at the same gate; the old one is removed next, so MaxMembers does not apply
 }
 
 type store struct{ rows storage.Rows }
@@ -106,8 +106,9 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table, unless the stored table's period ends after start. Noisy counts leave memory only through this
-// commit, and are not served before it. A crash therefore cannot produce two tables for one period.
+// release stores a table, unless the stored table's period ends after start. This commit is the only place where a
+// table's counts are saved, and the table is not served before the commit. A crash therefore cannot produce two tables
+// for one period.
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release
@@ -170,8 +171,9 @@ func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 // errCrowded means that a gate has more grants than MaxMembers.
 var errCrowded = errors.New("the vault has more members than --max-members allows")
 
-// apply applies changes to one gate's members, and stores cursor unless it is empty. most is the limit on members.
-// Additions beyond it are dropped, the other changes are still applied, and the error is errCrowded.
+// apply applies changes to one gate's members, and stores cursor unless it is empty. The parameter most limits the
+// number of members. If an addition would exceed that limit, apply drops the addition, applies the other changes, and
+// returns errCrowded.
 func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, most int, now time.Time) error {
 	var crowded error
 	err := s.rows.Update(ctx, func(t storage.Tx) error {

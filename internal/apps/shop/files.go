@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// This file handles a grant without shapes, which covers all files of a strand, whatever they contain.
+// This file handles a grant that names no shapes (record types). Such a grant covers all files of a strand, whatever
+// they contain.
 
 // A vault's content is untrusted, so the shop limits how much it reads.
 const (

@@ -45,8 +45,8 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// showNumber handles the wallet's response. Accept verifies the grant, and its link's attestor, key, validity
-// period and holder.
+// showNumber handles the wallet's response. Accept verifies the grant. It also verifies the identity link's attestor,
+// key, validity period and holder.
 func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	_, v := s.visitBy(numberCookie, r)
 	if v.request == nil || v.request.Links == nil {

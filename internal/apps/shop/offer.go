@@ -43,8 +43,8 @@ func (s *Shop) offer(mux *http.ServeMux) {
 	mux.HandleFunc("GET /accepted", v.accepted)
 }
 
-// accepted handles the wallet's response. Anyone can send such a link to another person, so this handler neither reads
-// nor sets the cookie, and shows nothing from the vault.
+// accepted handles the wallet's response. Anyone can send the response's URL to another person, so the visitor may not
+// be the holder. Therefore this handler neither reads nor sets the cookie, and shows nothing from the vault.
 func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	access, offer, err := v.offers.Accept(r.Context(), r.URL.Query())
 	if err == nil {
@@ -57,8 +57,8 @@ func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	v.shop.Show(w, r, Page{Accepted: offer})
 }
 
-// readOnce reads a member's purchases only the first time. Each read costs the shop money, and the link can be opened
-// any number of times.
+// readOnce reads a member's purchases only the first time. Each read costs the shop money, and the URL of the wallet's
+// response can be opened any number of times.
 func (v *survey) readOnce(ctx context.Context, access *company.Access) error {
 	passport := access.Grant().Iss
 	v.mu.Lock()

@@ -24,8 +24,8 @@ type Page struct {
 
 	Purchases  []Purchase
 	Since      string // the first month granted; empty if the grant covers all months
-	Own        int    // how many of them the shop has signed
-	Incomplete bool   // lines or files of records were left out
+	Own        int    // how many of Purchases the shop has signed
+	Incomplete bool   // some records, or whole record files, were left out
 	Files      []File // only under a grant without shapes
 
 	Number, Attestor string // the customer's mobile number, and its attestor's name; empty on other pages

@@ -20,8 +20,8 @@ var products = map[string]float64{"Coffee beans": 14.5, "Sourdough loaf": 4.8, "
 // maxPurchases is how many records the shop reads for one page. A vault may have any number.
 const maxPurchases = 20_000
 
-// Purchase is a record of the shape purchase. Decode it with a case-sensitive library: encoding/json would accept
-// an unvalidated field "PRICE" as "price".
+// Purchase is a record whose shape (record type) is "purchase". Decode it with a case-sensitive library: encoding/json
+// would accept an unvalidated field "PRICE" as "price".
 type Purchase struct {
 	ID       string  `json:"id"`
 	Date     string  `json:"orderDate"`

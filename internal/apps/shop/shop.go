@@ -46,7 +46,8 @@ type Shop struct {
 	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the signed grant there
 }
 
-// visit is one browser's session. It holds the request until the customer approves it, and the access afterwards.
+// visit is one browser's session. It holds the shop's request until the customer approves. After that, it holds the
+// access to the customer's vault.
 type visit struct {
 	request *grant.Request
 	access  *company.Access

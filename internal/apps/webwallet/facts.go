@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-// The paths that the page requests from its host, apart from files and verified records. They are private to the page,
-// and change with it.
+// The paths that the page requests from its host, apart from files and verified records. They are not a public API, and
+// can change whenever the page does.
 const (
 	pathFacts      = "/wallet.json"
 	pathProviders  = "/providers.json"

@@ -34,7 +34,8 @@ const (
 	dirClient   = "/registry/client/js/"
 )
 
-// pathPage is the directory of the manifest and the icons. It has no digest, because a home screen stores their URLs.
+// pathPage is the directory of the manifest and the icons. It has no digest, because a device stores their URLs when
+// the wallet is added to its home screen, so the URLs must not change.
 const pathPage = "/page/"
 
 // reloader is served in place of every module of 0.8.0 and earlier, whose paths had no digest. An open tab of
@@ -140,9 +141,9 @@ func staticImports(texts map[string][]byte, entries ...string) []string {
 	return all
 }
 
-// index adds preload links for the first screen's modules to the page. Without them, a browser needs one round trip
-// per level of imports. The links for the request screen go in a template, because only the page can see whether it
-// was opened for a request.
+// index adds preload links for the first screen's modules to the page. Without them, a browser needs one round trip per
+// level of imports. The links for the request screen go in a <template> element, where they stay inactive. The host
+// cannot tell whether they are needed: only the page can see whether it was opened for a company's request.
 func index(html []byte, texts map[string][]byte, release string) []byte {
 	links := func(modules []string) (all string) {
 		for _, name := range modules {
@@ -165,9 +166,9 @@ func pack(text []byte) []byte {
 	return out.Bytes()
 }
 
-// fileAt returns the requested file, or nil if there is none, as for the modules of another
-// release. Programs other than browsers send no Sec-Fetch-Site, and can still fetch the client at
-// its path without a digest.
+// fileAt returns the requested file, or nil if there is none (for example, a module of another release). A browser that
+// requests a script by a path without a digest gets the reloader. Other programs, which send no Sec-Fetch-Site, can
+// still fetch the JavaScript client by such a path.
 func (h *Host) fileAt(r *http.Request) *File {
 	name := r.URL.Path
 	inTab := r.Header.Get("Sec-Fetch-Site") != ""

@@ -133,8 +133,9 @@ func (h *Host) testCountries(ctx context.Context) (some, only bool) {
 	return some, some && !slices.ContainsFunc(all, func(c resolving.Country) bool { return !c.Code.UserAssigned() })
 }
 
-// policy is the Content-Security-Policy, which lets the page run only the host's files. Its final connect-src allows
-// any https host, because a provider can run a gate at any address.
+// policy is the Content-Security-Policy, which lets the page run only the host's files. Its connect-src allows any
+// https host, because a provider can run a gate at any address. That directive comes last, so that safeWriter can
+// append to it.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; manifest-src 'self'; " +
 	"object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self' https:"

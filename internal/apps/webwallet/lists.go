@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// To list its vaults, a registry must examine all its organisations, which can take minutes. Browsers therefore share one
-// scan per country. The scan outlives their requests, and they get the previous list meanwhile.
+// To list its vaults, a registry must examine all its organisations, which can take minutes. Browsers therefore share
+// one scan per country. The scan continues after their requests have ended. Until it finishes, browsers get the
+// previous list.
 const (
 	listKept     = 5 * time.Second  // the minimum cache time, however many browsers ask
 	keptPerScan  = 10               // a complete list is cached for this multiple of its scan's duration
@@ -72,7 +73,7 @@ type scanResult struct {
 
 // due reports whether a browser's request should start a new scan.
 func (r scanResult) due() bool {
-	if !r.asked && (!r.ok || r.took < listWait) { // a failed or fast prefetch must not keep a visitor from getting a fresh list
+	if !r.asked && (!r.ok || r.took < listWait) { // the last scan was a prefetch; if it failed or was fast, rescan so that the visitor gets a fresh list
 		return true
 	}
 
@@ -98,7 +99,7 @@ func (r scanResult) outdated() bool { return elapsed.Since(r.began) > listOutdat
 // of returns a country's list, and whether it is complete. It waits at most listWait.
 func (p *providerLists) of(c resolving.Country) (_ []provider, complete bool) {
 	l, asked := p.ask(c)
-	worthWaiting := l.last.took < listWait || l.last.outdated() // waiting for a slow country would only delay the others
+	worthWaiting := l.last.took < listWait || l.last.outdated() // a slow scan will not finish in time, so waiting would only delay the other countries' lists
 	if l.running != nil && worthWaiting {
 		select {
 		case <-l.running.done:
@@ -134,7 +135,7 @@ func (p *providerLists) ask(c resolving.Country) (_ countryList, asked time.Time
 	return l, l.running.asked
 }
 
-// prefetch starts the scans that are due while idle. It does not wait for them.
+// prefetch starts the scans that are due even without a browser's request. It does not wait for them.
 func (p *providerLists) prefetch(countries []resolving.Country) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

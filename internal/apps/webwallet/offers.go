@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// CollectOffers keeps the list at offers.Path up to date, until ctx is done. Without it, the list is empty. guarded
-// is the transport for companies' domains: see package fetch. Call it once.
+// CollectOffers keeps the list at offers.Path up to date, until ctx is done. Call it once; until then, the list is
+// empty. The guarded transport is used for requests to companies' domains: see package fetch.
 func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
 	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)
@@ -70,8 +70,8 @@ func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result,
 	return c.host.resolver.Prove(ctx, id)
 }
 
-// Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could
-// make a public host connect to ports on its own machine.
+// Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could make
+// a public wallet host connect to the host's own local ports.
 func (c companies) Transport(ctx context.Context) http.RoundTripper {
 	if _, only := c.host.testCountries(ctx); only {
 		return c.local

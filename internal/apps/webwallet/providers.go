@@ -42,7 +42,8 @@ func providersOf(c resolving.Country, found []*resolver.Result) (all []provider)
 	return all
 }
 
-// prover returns providerLists.prove for a list of the organisations that are active in one role.
+// prover returns a function to use as providerLists.prove. The function accepts an organisation only if active returns
+// true for its verified record.
 func (h *Host) prover(active func(*grant.Party) bool) func(context.Context, resolving.Country, registry.ID) (provider, bool) {
 	return func(ctx context.Context, c resolving.Country, id registry.ID) (provider, bool) {
 		r, err := h.resolver.Prove(ctx, id)
@@ -72,8 +73,8 @@ func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
 	return h.listAll(w, r, "attestors", &h.attestors, "")
 }
 
-// listAll serves the lists of all countries in the JSON field named member, and names the countries whose lists
-// are incomplete.
+// listAll serves the lists of all countries as one JSON field, whose name is given by member. The field "unreachable"
+// has the countries whose lists are incomplete.
 func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
 	countries := h.resolver.Countries(r.Context())
 	lists := make([][]provider, len(countries))

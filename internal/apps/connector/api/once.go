@@ -41,7 +41,9 @@ type appended struct {
 
 // keyRow is the stored state of an idempotency key.
 type keyRow struct {
-	Request []byte    `json:"request"` // an HMAC with the idempotency key, which is not stored, so the row cannot confirm a guessed body
+	// Request is an HMAC of the request, keyed by the idempotency key. That key is not stored, so someone who reads the
+	// row cannot test a guess of the body.
+	Request []byte    `json:"request"`
 	Began   time.Time `json:"began"`
 	Until   time.Time `json:"until,omitzero"` // the end of the lease, while a connector is working on the request
 	Sent    bool      `json:"sent,omitzero"`  // a vault may have stored something

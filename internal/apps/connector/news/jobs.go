@@ -63,7 +63,7 @@ func (r *runner) run(ctx context.Context) {
 
 // fill starts as many due jobs as the lane has room for.
 func (r *runner) fill(ctx context.Context, lane string) {
-	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // run logs store errors
+	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
