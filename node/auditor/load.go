@@ -128,7 +128,7 @@ func (l *replica) errOwnFiles(why error) error {
 		remedy += ", and move " + l.dir.File(suspicionFile) + " away"
 	}
 	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or from a newer release: "+
-		"%v: to audit from the first log entry again, %s", why, remedy)
+		"%v: if a newer release wrote them, run that release. Otherwise, to audit from the first log entry again, %s", why, remedy)
 }
 
 // markDamaged makes the next load rebuild the state.
