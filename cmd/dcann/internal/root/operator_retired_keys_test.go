@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -105,5 +106,33 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p.resultOf(entry).expect(program.ExitOK, keepsZoneKeys, "!z6Mk")
 		p.writeFile("D/second.pub", "")
 		p.resultOf(entry).expect(program.ExitUsage, "add --successor")
+
+		// After a restore, the policy may have the successor's key beside that of the previous operator.
+		var who wire.Registry
+		if err := wire.Decode([]byte(description), &who); err != nil {
+			t.Fatal(err)
+		}
+		who.Policy.Accreditation = append(who.Policy.Accreditation, jws.Multikey(next))
+		who.Incarnation.Number = 2
+		who.LogOrigin = ""
+		successor := entry + " --retry 0 --successor ./next.pem --registry " + unsigned.URL + " --endpoint " + unsigned.URL
+
+		who.FormerCheckpoints = []string{"previous.example/xa\n"}
+		description = string(rogue.Must(wire.Encode(who)))
+		p.resultOf("%s", successor).expect(program.ExitOK, `"successor": "`+next, "!"+keepsZoneKeys)
+
+		// A restore of the successor's own log is no takeover.
+		who.FormerCheckpoints = append(who.FormerCheckpoints, "xa.example/xa/1\n")
+		description = string(rogue.Must(wire.Encode(who)))
+		p.resultOf("%s", successor).expect(program.ExitOK, `!"successor"`, keepsZoneKeys, "list only your own keys")
+
+		// Nor is an entry for a log in which the successor has signed a policy.
+		p.runLine("policy next --key ./next.pem --out ./3.jwt")
+		p.runLine("policy submit --config ./alone.yaml ./3.jwt")
+		who.Incarnation.Number = 0 // that of the real node's log
+		who.FormerCheckpoints = who.FormerCheckpoints[:1]
+		description = string(rogue.Must(wire.Encode(who)))
+		p.resultOf(entry+" --successor ./next.pem --registry %s", unsigned.URL).expect(program.ExitOK,
+			`!"successor"`, next, "Check that these are yours")
 	})
 }

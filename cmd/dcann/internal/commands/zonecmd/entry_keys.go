@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/program"
@@ -11,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // This file adds the country code and the keys to a zone entry. The running registry is trusted only for the epoch of its log: all
@@ -25,7 +27,7 @@ func addKeys(ctx context.Context, s *program.Session, entry *federation.Country,
 	var epoch uint64
 	switch {
 	case successor != "":
-		epoch, err = addSuccessorKeys(ctx, s, entry, successor, own, answers)
+		epoch, err = addSuccessorKeys(ctx, s, entry, voter, successor, own, answers)
 	case voter.Policy != "":
 		epoch, err = addFounderKeys(ctx, s, entry, voter, own, answers)
 	case slices.ContainsFunc(answers, func(a endpointAnswer) bool { return a.listsAny(voter.Country, own) }): // it has taken over
@@ -78,8 +80,8 @@ func addFounderKeys(ctx context.Context, s *program.Session, entry *federation.C
 
 // addSuccessorKeys adds the code and the accreditation keys of an operator who takes the country over, or has done so. It returns the
 // epoch of the log.
-func addSuccessorKeys(ctx context.Context, s *program.Session, entry *federation.Country, successor string, own []jws.Multikey,
-	answers []endpointAnswer) (epoch uint64, _ error) {
+func addSuccessorKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, successor string,
+	own []jws.Multikey, answers []endpointAnswer) (epoch uint64, _ error) {
 	key, _, err := s.Keyring().PublicKey(successor)
 	if err != nil {
 		return 0, err
@@ -95,14 +97,29 @@ func addSuccessorKeys(ctx context.Context, s *program.Session, entry *federation
 
 	entry.Code = who.Country
 	epoch = who.Incarnation.Number
-	if !slices.Contains(who.Policy.Accreditation, key) {
+	root := policyRoot{country: entry.Code, own: append(own, key)}
+	if !slices.Contains(who.Policy.Accreditation, key) || !hasTakenOver(ctx, s, root, voter, who, answers) {
 		entry.Accreditation = []jws.Multikey{key}
 		entry.Logs[0].Successor = key
 		return epoch, nil
 	}
 
 	// Naming this key as a successor would let it replace the policy even after it has been withdrawn.
-	s.Say("the policy has the key %s already, so this entry is not a takeover", key)
-	entry.Accreditation, err = accreditationKeys(ctx, s, policyRoot{country: entry.Code, own: append(own, key)}, epoch, answers)
+	s.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
+		"list only your own keys in accreditationKeys", key)
+	entry.Accreditation, err = accreditationKeys(ctx, s, root, epoch, answers)
 	return epoch, err
+}
+
+// hasTakenOver reports whether an earlier log has the operator's host, or the operator has signed a policy. A key in the policy
+// does not show that, because the previous operator may have listed it as a spare.
+func hasTakenOver(ctx context.Context, s *program.Session, root policyRoot, voter Node, who wire.Registry,
+	answers []endpointAnswer) bool {
+	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }
+	if slices.ContainsFunc(who.FormerCheckpoints, isOwn) {
+		return true
+	}
+
+	chain, err := longestPolicyChain(ctx, s, root, who.Incarnation.Number, answers)
+	return len(chain) > 0 || err != nil // the error is a conflict between such policies, which accreditationKeys reports
 }
