@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
@@ -314,11 +315,13 @@ func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 // DefaultRefresh is the usual interval between refreshes. A country's suspension can take that long to take effect.
 const DefaultRefresh = time.Minute
 
-// sourceRetryInterval is the longest interval between refreshes while a source is unusable.
+// sourceRetryInterval is the longest interval between refreshes while a source is unusable, and also the shortest while one
+// reports a rate limit.
 const sourceRetryInterval = 20 * time.Second
 
 // Run refreshes at the interval every until ctx is done, and calls report with each result. While there is no zone or a source
-// is unusable, and after a call of Hurry, it refreshes sooner, but at most every 5 s.
+// is unusable, and after a call of Hurry, it refreshes sooner, but at most every 5 s. While a source responds with status 429,
+// the interval is 20 s.
 func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -332,10 +335,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 		}
 
 		// Wait for the interval or for Hurry, but at least for minRefreshInterval.
-		due := time.After(every)
-		if errors.Join(f.SourceErrors()...) != nil {
-			due = time.After(min(every, sourceRetryInterval))
-		}
+		due := time.After(f.interval(every))
 		earliest := time.After(min(every, minRefreshInterval))
 		select {
 		case <-due:
@@ -348,6 +348,19 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 			return
 		}
 	}
+}
+
+// interval returns the time until the next refresh, given the usual one.
+func (f *Follower) interval(every time.Duration) time.Duration {
+	errs := f.SourceErrors()
+	isRateLimit := func(err error) bool { return cause.Of(err) == cause.Status(http.StatusTooManyRequests) }
+	switch {
+	case slices.ContainsFunc(errs, isRateLimit):
+		return sourceRetryInterval
+	case errors.Join(errs...) != nil:
+		return min(every, sourceRetryInterval)
+	}
+	return every
 }
 
 // Hurry makes Run refresh soon. Call it when there is a sign of a newer zone, for example when a registry reports a higher

@@ -3,6 +3,7 @@ package federation_test
 import (
 	"context"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,4 +41,32 @@ func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 			wantDuration(f.Refresh, federation.DefaultTimeout)
 		}
 	})
+}
+
+func TestRunSlowsDownOnlyForRateLimit(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	for status, want := range map[int]int64{http.StatusTooManyRequests: 3, http.StatusBadGateway: 12} {
+		synctest.Test(t, func(t *testing.T) {
+			var requests atomic.Int64
+			host := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				requests.Add(1)
+				w.WriteHeader(status)
+			}))
+			f := rogue.Must(federation.NewFollower(federation.Config{
+				Root:    fx.root,
+				Dir:     federation.Dir(t.TempDir()),
+				Sources: []string{host.URL, string(fx.dir)},
+				Now:     fx.clock,
+			}))
+			f.SetTransport(memnet.Transport())
+
+			ctx, cancel := context.WithTimeout(t.Context(), 59*time.Second)
+			defer cancel()
+			f.Run(ctx, 5*time.Second, func(error) {})
+			if got := requests.Load(); got != want {
+				t.Errorf("status %d: got %d requests in a minute, want %d", status, got, want)
+			}
+		})
+	}
 }
