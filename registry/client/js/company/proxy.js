@@ -90,9 +90,13 @@ async function readStatus(signal, socket) {
   let head = ''
   for await (const [chunk] of on(socket, 'data', { signal, close: ['close'] })) {
     head += chunk.toString('latin1')
-    const status = /^HTTP\/1\.\d (\d{3}).*?\n\r?\n/s.exec(head)?.[1]
+    const text = head.trimStart()
+    const status = /^HTTP\/1\.\d (\d{3}).*?\n\r?\n/s.exec(text)?.[1]
     if (status) return Number(status)
-    if (head.length > maxHeadLength) break
+
+    // A server of another protocol may keep the connection open.
+    const mayBeHTTP = 'HTTP/'.startsWith(text.slice(0, 5))
+    if (!mayBeHTTP || head.length > maxHeadLength) break
   }
   throw new Error(head ? 'it has sent no valid HTTP response' : 'the connection was closed')
 }

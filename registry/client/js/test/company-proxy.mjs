@@ -13,7 +13,8 @@ async function playWithProxy(t, proxyByName) {
     proxy.requests.push([req.url, req.headers['proxy-authorization']])
     t.after(() => socket.destroy())
     socket.on('error', () => {})
-    if (proxy.garbage !== undefined) socket.end(proxy.garbage)
+    if (proxy.greeting) socket.write(proxy.greeting)
+    else if (proxy.garbage !== undefined) socket.end(proxy.garbage)
     else if (proxy.status) socket.end(`HTTP/1.1 ${proxy.status} No\r\n\r\n`)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -47,6 +48,17 @@ test("a proxy's refusal has a reason, and no password", async (t) => {
     proxy.garbage = garbage
     await assert.rejects(world.resume(), { reason: 'unreachable', message: /no response from the proxy/ })
   }
+})
+
+test('a proxy that keeps the connection open is judged by its first bytes', async (t) => {
+  const { proxy, world } = await playWithProxy(t, true)
+  world.origin = 'https://vault.example'
+
+  proxy.greeting = 'SSH-2.0-OpenSSH\r\n'
+  await assert.rejects(world.resume(), { reason: 'unreachable', message: /the proxy .* no valid HTTP response/ })
+
+  proxy.greeting = '\r\nHTTP/1.1 407 No\r\n\r\n'
+  await assert.rejects(world.resume(), { reason: 'proxy-refused' })
 })
 
 for (const proxyByName of [false, true]) {
