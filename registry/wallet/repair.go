@@ -24,8 +24,9 @@ func (l *Loss) Repairable() bool {
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery lists a new
-// device. Either this wallet has sent it, or the first key has signed it and readers accept that.
-func (l *Loss) recoveryKey() jws.Multikey {
+// device. Either this wallet has sent it or, failing that, the backup's first key has signed it and readers accept that. A later
+// record's order does not count, because a stolen key can put itself first.
+func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
 	}
@@ -45,13 +46,25 @@ func (l *Loss) recoveryKey() jws.Multikey {
 		listsNewKey := len(without(op.Record.Rotation, known)) > 0
 		known = append(known, op.Record.Rotation...)
 
-		sentFromHere := l.kept.Since[op.Name] != ""
-		byFirstKey := l.needs.Owner == "" && op.Record.Rank(op.Signer) == 0
-		if listsNewKey && (sentFromHere || byFirstKey) {
+		switch {
+		case !listsNewKey:
+		case l.kept.Since[op.Name] != "":
 			return op.Signer
+		case l.needs.Owner == "" && op.Record.Rank(op.Signer) == 0 && l.backup().Rank(op.Signer) == 0:
+			key = op.Signer
 		}
 	}
-	return ""
+	return key
+}
+
+// backup returns the last record before the lost operations.
+func (l *Loss) backup() (last *registry.Record) {
+	for _, o := range l.Before.Operations()[:l.Operations[0].Operation.Seq] {
+		if o.Operation.Record != nil {
+			last = o.Operation.Record
+		}
+	}
+	return last
 }
 
 // Repair returns the next operation that brings the lost changes back, and the time to sign it with. Send it, prove the record
@@ -130,13 +143,7 @@ func (l *Loss) wanted() *registry.Record {
 		return kept.Clone()
 	}
 
-	var backup *registry.Record
-	for _, o := range l.Before.Operations()[:l.Operations[0].Operation.Seq] {
-		if o.Operation.Record != nil {
-			backup = o.Operation.Record
-		}
-	}
-
+	backup := l.backup()
 	r := l.Now.InForce().Clone()
 	removed := without(backup.Rotation, kept.Rotation)
 	removed = without(removed, []jws.Multikey{l.recoveryKey()})

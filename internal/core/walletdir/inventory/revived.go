@@ -26,10 +26,10 @@ func RevivedSheet(history *registry.Replay, dir wallet.Dir) error {
 	last := slices.MaxFunc(lost, func(a, b registry.Accepted) int { return cmp.Compare(a.Time, b.Time) })
 
 	first := history.InForce().Rotation[0]
-	listedEarlier := slices.ContainsFunc(present, func(o registry.Accepted) bool {
-		return o.Time <= last.Time && o.Operation.Record != nil && o.Operation.Record.Entitled(first)
+	wasFirst := slices.ContainsFunc(present, func(o registry.Accepted) bool {
+		return o.Time <= last.Time && o.Operation.Record != nil && o.Operation.Record.Rank(first) == 0
 	})
-	if !listedEarlier || last.Operation.Record.Entitled(first) {
+	if !wasFirst || last.Operation.Record.Entitled(first) {
 		return nil
 	}
 	return errtag.SheetRevived.Of(
