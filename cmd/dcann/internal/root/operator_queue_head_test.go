@@ -36,6 +36,7 @@ func TestAccreditNoticesChangeUnderAnyHeader(t *testing.T) {
 			"capitals":          strings.ToUpper(header) + reviewed,
 			"other-heading":     "id;version\n" + id + ";" + oldHead,
 			"contact-has-later": strings.Replace(reviewed, "anna@firm.example", newHead, 1),
+			"beside-person":     "id,Head,version\n" + id + ",," + oldHead,
 			"damaged-head":      "id,Head\n" + id + "," + newHead[:20],
 		})
 		expect(program.ExitOK, "prepared", map[string]string{
@@ -43,6 +44,8 @@ func TestAccreditNoticesChangeUnderAnyHeader(t *testing.T) {
 			"heading-decides": "id,contact,Head\n" + id + "," + oldHead + "," + newHead,
 			"no-head":         "id,note\n" + id + ",called them",
 			"headed-id":       "id\n" + id,
+			"head-is-person":  "id,Head\n" + id + ",Anna Meier",
+			"person-and-head": "id,Head,head\n" + id + ",Anna Meier," + newHead,
 		})
 	})
 }

@@ -69,10 +69,7 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 // Without the heading, that is every cell with the form of an operation's ID. One match would not be enough: the contact is the
 // applicant's own text, and can be the ID of a change that it has signed in advance.
 func reviewedHeads(columns []string, row table.Row) (heads []string) {
-	headed := slices.IndexFunc(columns, func(heading string) bool {
-		return strings.EqualFold(input.Trim(heading), accreditation.HeadColumn)
-	})
-
+	headed := headColumn(columns, row)
 	for i := range row.Cells {
 		cell := table.Value(row.Cell(i))
 		op, err := input.OpID(cell)
@@ -85,6 +82,25 @@ func reviewedHeads(columns []string, row table.Row) (heads []string) {
 		}
 	}
 	return heads
+}
+
+// opIDPrefix begins the ID of every operation.
+const opIDPrefix = "bciq"
+
+// headColumn returns the index of the column that is headed as the queue's head, or -1. Another spelling counts only if the cell
+// begins like an operation's ID, because an operator's own column "Head" may name a person.
+func headColumn(columns []string, row table.Row) int {
+	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
+		return i
+	}
+
+	for i, heading := range columns {
+		cell := strings.ToLower(table.Value(row.Cell(i)))
+		if strings.EqualFold(input.Trim(heading), accreditation.HeadColumn) && strings.HasPrefix(cell, opIDPrefix) {
+			return i
+		}
+	}
+	return -1
 }
 
 // fetch reads the application. It returns an error only if the registry does not answer.
