@@ -227,6 +227,16 @@ for (const [name, steps] of Object.entries(recoveries)) {
   })
 }
 
+test("a stranger's use of the old sheet, which the host rejects, is no recovery", () => {
+  const lost = history(addSheet, { signer: 'phone', rotation: ['new', 'phone'] })
+  const stored = { ...passportOf(lost), head: 'lost', names: ['c0', 'c1', 'c2', 'lost'] }
+  const passport = passportOf(history(addSheet, { signer: 'sheet', rotation: ['sheet', 'phone', 'thief'] }))
+
+  const { wanted, recovered } = detectLoss({ ...passport, refused: true }, stored, 'phone')
+  deepStrictEqual(wanted.rotation, ['new', 'phone'])
+  ok(!recovered)
+})
+
 test("a sheet's date is not mistaken for one of its words", () => {
   for (const locale of ['en-GB', 'en-US', 'en-AU', 'de']) {
     for (let month = 0; month < 12; month++) {

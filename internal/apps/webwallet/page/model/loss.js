@@ -67,18 +67,21 @@ export function detectLoss(passport, stored, deviceKey) {
   const [sheet] = backup.rotation
   const recovered =
     !stored.record.rotation.includes(sheet) &&
-    sinceRestore.some((change) => change.signer === sheet && change.record.rotation.includes(deviceKey))
+    sinceRestore.some((change) => {
+      const addsOtherKey = without(change.record.rotation, [deviceKey, ...backup.rotation]).length > 0
+      return change.signer === sheet && change.record.rotation.includes(deviceKey) && !(resolverSawLoss && addsOtherKey)
+    })
   const resumed = recovered || (!resolverSawLoss && [deviceKey, ...stored.record.rotation].includes(lastSigner))
   const end = lostFinalOperation(passport, stored)
 
-  // With no newer changes to keep, the stored record is signed again as it is.
+  // With no newer changes to keep, the stored record is signed again.
   if (!resumed) return { stored, from, backup, wanted: stored.record, end, resumed }
 
   const wanted = mergeRecords(backup, stored.record, record, recovered ? sheet : undefined)
   const alreadySignedAgain = sinceRestore.some((change) =>
     sameRecord(/** @type {PassportRecord} */ (change.record), stored.record),
   )
-  // No repair is needed if the newer changes have made up for the lost ones.
+  // No repair is needed if the newer changes repeat the lost ones.
   if (!end && !resolverSawLoss && (alreadySignedAgain || sameRecord(wanted, record))) return undefined
   return { stored, from, backup, wanted, end, resumed, recovered }
 }
