@@ -207,8 +207,8 @@ func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 			wire.BundlePath(holder.id, proof.Query{}, false),
 			wire.BundlePath(holder.id, proof.Query{}, true),
 		} {
-			if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "checkpoint-key") {
-				t.Errorf("%s: got %q, want it to name checkpoint-key", path, p.Detail)
+			if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "dcann cluster status") {
+				t.Errorf("%s: got %q, want it to name the command that gives the cause", path, p.Detail)
 			}
 		}
 	})

@@ -88,7 +88,7 @@ func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
 
 		for args, stale := range map[string]string{id: "STALE", id + " " + id: "STALE", id + " -o csv": "stale,"} {
 			runAt(t, resolver.URL, strings.Fields("resolve --unverified "+args)...).
-				expect(program.ExitOK, stale+" as of 2000-01-01", "zoneStale", "restarted after")
+				expect(program.ExitOK, stale+" as of 2000-01-01", "zoneStale", "a restore has ended")
 		}
 	})
 }
