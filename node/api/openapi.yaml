@@ -5,8 +5,8 @@ info:
   summary: Look up data passports, register vault endpoints and follow changes
   description: |
     The DCANN registry maps a person's **data passport** to their public keys and to the vaults that store their data.
-    Companies look up passports here, and vault providers register their endpoints. To look up a passport, put its
-    decentralised identifier (DID) in place of this example:
+    Companies look up passports here, and vault providers register their endpoints. To look up a passport, replace the
+    decentralised identifier (DID) in this example with the passport's own:
 
     ```sh
     curl 'http://127.0.0.1:7400/v1/records/did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea'
@@ -36,7 +36,7 @@ info:
 
     Errors are returned as `application/problem+json` (RFC 9457). Branch on `type`, and show `detail` to people. The `type`
     is `https://dcann.org/problems/<kind>`, and the `Problem` schema lists every kind. This API never returns `unauthorised`
-    (401), which belongs to a node's admin API. Plain HTTP errors have the type `about:blank`. These are 404 for an unknown path,
+    (401), which belongs to a node's admin API. Generic HTTP errors have the type `about:blank`. These are 404 for an unknown path,
     405 (with an `Allow` header), 408, 412 and 415.
 
     | Status | Meaning | What to do |
@@ -106,7 +106,8 @@ info:
     - 8 batch lookups
     - 32 pages of histories or organisations
 
-    Responses to one address can use at most a quarter of the node's free response memory. A node serves 1000 streams in total.
+    A single address can use at most a quarter of the memory that the node has available for responses. A node serves 1000
+    streams in total.
     Beyond that, or when its memory for responses is used up, it returns 503.
 
     The server closes a connection if the client:
@@ -147,7 +148,7 @@ info:
 
     ## Resolvers
 
-    To run a resolver, use `dcann resolver`. The OpenAPI file marks how it differs from a node:
+    To run a resolver, use `dcann resolver`. The OpenAPI file uses these extensions to show how a resolver differs from a node:
 
     | Extension | Meaning |
     | --- | --- |
@@ -864,7 +865,7 @@ paths:
         statements without a bundle for a few minutes.
 
         A revoked provider can withdraw strands, but gets 403 if it tries to accept one. A 429 with a `head` field means that
-        this strand has had too many statements in 24 hours. Other strands are not affected.
+        too many statements have been submitted for this strand in the last 24 hours. Other strands are not affected.
       parameters:
         - $ref: "#/components/parameters/sealed"
       requestBody:
@@ -1009,7 +1010,7 @@ paths:
       summary: Confirm that a passport has arrived in another country
       description: >-
         Proves to a passport's previous country that the move is complete. That country deletes its copy 30 days later.
-        `statement` is the arrival statement, and `bundle` is the new country's proof of the passport or of its subject.
+        `statement` is the arrival statement, and `bundle` is the new country's proof for the passport or for its subject hash.
       parameters:
         - $ref: "#/components/parameters/sealed"
       requestBody:
@@ -1154,12 +1155,13 @@ paths:
       tags: [proofs]
       operationId: getRecordBundle
       x-dcann-resolver: also
-      summary: Get the proof of a record
+      summary: Get a proof for a record
       description: |
         Returns a *bundle*: the record's signed history, with Merkle proofs against the registry's latest published
         checkpoint. You can verify a bundle offline, without trusting the server that sent it.
 
-        If the record does not exist or was erased, the response is 200 with a proof of that. A 404 means that the record has
+        If the record does not exist or was erased, the server returns 200 with a proof of its absence or erasure. A 404
+        means that the record has
         no operation with the given `versionId`. A registry that does not publish a log returns 503.
 
         A long history is split into pages. If `record.more` is true, request the next page with `from`.
@@ -1204,7 +1206,7 @@ paths:
     post:
       tags: [proofs]
       operationId: postRecordBundle
-      summary: Get the proof of a record, including private strands
+      summary: Get a proof for a record, including private strands
       description: Works like the `GET` request, but also proves the private strands whose disclosures you send.
       parameters:
         - $ref: "#/components/parameters/did"
@@ -1261,7 +1263,7 @@ paths:
     post:
       tags: [proofs]
       operationId: postBundles
-      summary: Get the proofs of several records
+      summary: Get proofs for several records
       description: |
         Returns the proofs of up to 64 records against one checkpoint, as NDJSON.
 
@@ -1273,7 +1275,8 @@ paths:
         alone would fail. The response stops before it exceeds 1 MiB, so it may omit the last identifiers. Request any missing
         proofs individually.
 
-        This request counts towards your limit on pages in progress. It also costs one extra request for every 10 log entries that
+        This request counts towards your limit on concurrent page requests. It also costs one extra request for every 10 log
+        entries that
         the node reads.
       parameters:
         - name: policy_from
@@ -1323,7 +1326,7 @@ paths:
     post:
       tags: [proofs]
       operationId: postBundlesAsJSON
-      summary: Get the proofs of several records as one JSON object
+      summary: Get proofs for several records as one JSON object
       description: >-
         Works like `POST /v1/bundles`, for clients that cannot read NDJSON. `policy` is the first line of that response, and
         `parts` has the remaining lines.
@@ -1345,7 +1348,7 @@ paths:
             schema: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/DID"}}
       responses:
         "200":
-          description: The policy's bundle, and a part for each identifier that fits in the response.
+          description: The policy's bundle, and one part per identifier, for as many as fit in the response.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Growth: {$ref: "#/components/headers/Growth"}
@@ -1372,7 +1375,7 @@ paths:
     get:
       tags: [proofs]
       operationId: getSubjectBundle
-      summary: Get the proof of a subject
+      summary: Get a proof for a subject
       description: |
         A *subject* is the hash under which the registry tracks a record, a strand or the policy. The response proves how
         many log entries a subject has and what its state is, or that it does not exist. It reveals no signed content, so you
@@ -1626,8 +1629,8 @@ paths:
       responses:
         "200":
           description: >-
-            The server is ready. The body lists any faults, and warns if the registry's time is ahead or if its log is not
-            being published or witnessed.
+            The server is ready. The body lists any faults, and warns if the registry's timestamps are ahead of the clock, or
+            if its log is not being published or witnessed.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
@@ -1787,8 +1790,8 @@ components:
       in: path
       required: true
       description: >-
-        The log's origin without its host name, such as `fr`, or `fr/1795000000000` after a restore. A log that has ended
-        returns 404.
+        The log's origin without its host name, such as `fr`, or `fr/1795000000000` after a restore. Requests for a log that
+        was replaced in a restore return 404.
       schema: {type: string, pattern: "^[a-z]{2}(/[0-9]+)?$"}
     sealed:
       name: sealed
@@ -2360,7 +2363,8 @@ components:
               status: {const: 403}
     Unverifiable:
       description: >-
-        The registry's proof is invalid, or it lacks a change that was lost in a restore (see `lost`). Only resolvers return
+        The registry's proof is invalid, or a previously verified change is missing because of a restore (see `lost`). Only
+        resolvers return
         this.
       x-dcann-resolver: only
       headers:
@@ -2565,7 +2569,7 @@ components:
     Cursor:
       type: string
       description: >-
-        A position in the registry's history, in the form `<incarnation>.<number>`. Pass it back exactly as you received it.
+        A position in the registry's history, in the form `<incarnation>.<number>`. Pass on a cursor from a response unchanged.
         The incarnation changes when the registry is restored. If you omit the incarnation, the server assumes the current one.
         Use `start` for the beginning of the history.
       pattern: "^(([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})|start)$"
@@ -2596,8 +2600,9 @@ components:
       type: string
       enum: [pending, active, suspended, revoked]
       description: >-
-        An organisation's accreditation. It is `pending` until the registry's operator approves it, and `active` from then on.
-        `suspended` can be lifted, but `revoked` is permanent.
+        An organisation's accreditation. The status is `pending` until the operator approves the organisation, and then
+        becomes `active`.
+        A suspension can be lifted, but a revocation is permanent.
     Endpoints:
       description: A URL, or an array if there are several.
       anyOf:
@@ -2647,7 +2652,7 @@ components:
             the passport's latest operation.
         country:
           $ref: "#/components/schemas/Country"
-          description: The country that has the record. In a 503 error from a resolver, the country that failed.
+          description: The country that holds the record. In a 503 error from a resolver, the country whose lookup failed.
         endpoints:
           type: array
           items: {type: string}
@@ -3162,7 +3167,7 @@ components:
             the registry's clock.
     Disclosure:
       type: array
-      description: The details of a strand, as an SD-JWT disclosure. It has a 16-byte salt in base64url, followed by the strand.
+      description: The details of a strand, as an SD-JWT disclosure. It consists of a 16-byte salt in base64url, followed by the strand.
       minItems: 2
       maxItems: 2
       prefixItems:
@@ -3305,7 +3310,7 @@ components:
             the registry's clock.
     ShownStrand:
       type: object
-      description: A passport's public strand. It has either the URL of its data, or the reason why that URL is withheld.
+      description: A passport's public strand. It includes either the data's URL or the reason that the URL is withheld.
       required: [id, digest, provider, path, visibility, accepted]
       properties:
         id: {$ref: "#/components/schemas/Name", description: "The strand's ID, which the holder chooses."}
@@ -3783,7 +3788,7 @@ components:
               root: {$ref: "#/components/schemas/Hash", description: The root hash of the map of all subjects.}
               epoch:
                 $ref: "#/components/schemas/Count"
-                description: The log's epoch, which is the incarnation of the registry's history.
+                description: The log's epoch, which equals the number of the registry's incarnation.
     ZoneVersion:
       type: object
       description: A version of the root zone.
@@ -3856,7 +3861,7 @@ components:
             chain: {$ref: "#/components/schemas/Bytes32", description: The hash chain of the entries before `last`.}
             last:
               $ref: "#/components/schemas/ProvedEntry"
-              description: Present only for the root zone. Its text is the `zone` field of the corresponding event.
+              description: Present only for the root zone. It contains the `zone` field of the corresponding event, as text.
     ProvedStrand:
       type: object
       description: The proof of a strand's state.
@@ -3868,7 +3873,7 @@ components:
         last: {$ref: "#/components/schemas/ProvedEntry", description: The provider's latest statement about the strand.}
     ProvedHistory:
       type: object
-      description: The proved history of a record or of the policy.
+      description: The history of a record or of the policy, with its proof.
       required: [map]
       properties:
         id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
@@ -3885,8 +3890,8 @@ components:
         closings:
           type: array
           description: >-
-            One item for each move between countries. Each has the parts of the previous country's bundle that prove it released
-            the passport.
+            One item for each move between countries. Each contains the parts of the previous country's bundle that prove
+            that the country released the passport.
           maxItems: 4
           items:
             type: object
@@ -3972,7 +3977,7 @@ components:
               id: {type: string, description: The organisation's identifier.}
               reference:
                 type: string
-                description: The reference of the order (such as a court order) to withhold this organisation.
+                description: The reference number of the order (such as a court order) under which this organisation is withheld.
         limits:
           type: object
           description: The limits on requests. Sizes are in bytes.
@@ -4151,7 +4156,7 @@ components:
           description: The record's version, timestamps and accreditation.
     FailedDereferencing:
       type: object
-      description: The result of a failed dereferencing.
+      description: The result of a failed attempt to dereference a DID URL.
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
         dereferencingMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: The error.}
@@ -5332,7 +5337,7 @@ components:
           "detail": "the parameter 'from' is 50, but the published log has only 4 entries for the requested item: this node may be behind; retry with consistency=linearizable, or without from"
         }
     DeactivatedRecord:
-      summary: An update of a deactivated passport
+      summary: An update to a deactivated passport
       value:
         {
           "type": "https://dcann.org/problems/gone",
@@ -5548,7 +5553,7 @@ components:
           }
         }
     OtherMethod:
-      summary: A DID of another method
+      summary: A DID that uses another method
       value:
         {
           "didDocument": null,
@@ -5562,7 +5567,7 @@ components:
           "didDocumentMetadata": {}
         }
     OtherMethodForURL:
-      summary: A DID of another method
+      summary: A DID that uses another method
       value:
         {
           "dereferencingMetadata": {
