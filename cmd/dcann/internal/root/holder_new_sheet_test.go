@@ -54,11 +54,18 @@ func TestNewSheetLocksOutTheOldSheetAndItsFinder(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
 		kept := d.approve(p)
+		p.runLine("passport check %s", id) // saves a proof, so the wallet notices the finder
 		finder := p.secondDevice(d)
 		findersGrant := d.approve(finder)
 
-		const replace = "wallet recover --yes --undo none --new-sheet ./new ./sheet"
-		p.resultOf(replace).expect(program.ExitOK, "will be removed", "the change is final", "mark it as replaced, and keep it", "!destroy")
+		p.resultOf("passport check %s", id).
+			expect(program.ExitRefused, "This cannot be undone", "dcann wallet recover --new-sheet", "!undo it with a stronger key")
+
+		const replace = "wallet recover --proof-wait 10s --yes --undo none --new-sheet ./new ./sheet"
+		p.resultOf(replace).
+			expect(program.ExitOK, "will be removed", "the change is final", "mark it as replaced, and keep it", "!destroy").
+			expect(program.ExitOK, "another device had changed the passport", "!not by this wallet", "!WARNING").
+			expect(program.ExitOK, "renew it only if you gave it", "!the grant that you gave")
 		if text := textOf(p.file("new")); !strings.Contains(text, "Created on 2026-06-10") {
 			t.Errorf("the new sheet has no date:\n%s", text)
 		}
@@ -70,9 +77,10 @@ func TestNewSheetLocksOutTheOldSheetAndItsFinder(t *testing.T) {
 			t.Errorf("the repeated command has signed %s", now)
 		}
 
-		finder.resultOf("vault get purchases/2026.json").expect(program.ExitRefused, "no longer lists")
+		finder.resultOf("vault get purchases/2026.json").expect(program.ExitRefused, "no longer lists", "dcann wallet recover --new-sheet")
 		finder.resultOf("passport deactivate --yes %s", id).expect(program.ExitRefused)
-		finder.resultOf("wallet recover --yes %s", p.file("sheet")).expect(program.ExitRefused, "use a newer sheet", "restore")
+		finder.resultOf("wallet recover --yes %s", p.file("sheet")).
+			expect(program.ExitRefused, "use a newer sheet", "restore", "somebody else controls the passport, and this sheet cannot recover it")
 		finder.resultOf("wallet recover --yes --new-sheet ./his %s", p.file("sheet")).expect(program.ExitRefused, "use a newer sheet")
 		finder.expectNoFile("his")
 
@@ -229,6 +237,7 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 		id := p.runLine("wallet init --sheet ./sheet")
+		p.runLine("passport check %s", id) // saves a proof, so the wallet notices the tablet
 		p.runLine("wallet recover --wallet ./tablet --keep-keys --yes ./sheet")
 		before := p.history(id).InForce()
 
@@ -236,8 +245,9 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 			expect(program.ExitRefused, "rotation key 3 of 3", "dcann passport rotate")
 		p.expectNoFile("new")
 
-		r := p.resultOf("wallet recover -o json --yes --lost-sheet --new-sheet ./new").
-			expect(program.ExitOK, string(p.sheetKey("sheet")), "can undo this for 72 hours", "is not final until")
+		r := p.resultOf("wallet recover -o json --proof-wait 10s --yes --lost-sheet --new-sheet ./new").
+			expect(program.ExitOK, string(p.sheetKey("sheet")), "can undo this for 72 hours", "is not final until").
+			expect(program.ExitOK, "WARNING: the registry accepted your change. Separately, the record was changed", "!but the record")
 		var shown struct{ NewSheet struct{ FinalAt time.Time } }
 		rogue.Must(0, json.Unmarshal([]byte(r.stdout), &shown))
 		if left := time.Until(shown.NewSheet.FinalAt); left < 71*time.Hour || left > 72*time.Hour {
@@ -252,6 +262,7 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 
 		// The first key signs the next replacement, but the lost sheet can still undo both.
 		p.resultOf("wallet recover --yes --undo none --new-sheet ./third ./new").expect(program.ExitOK, "is not final until")
+		p.resultOf("wallet recover --yes --undo none ./sheet").expect(program.ExitRefused, "does not undo that", "!cannot recover it")
 		p.resultOf("wallet recover --yes ./sheet").expect(program.ExitOK, "were undone")
 
 		// A passport without a sheet gets one, and no key can undo that.

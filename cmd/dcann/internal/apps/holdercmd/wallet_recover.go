@@ -55,8 +55,9 @@ signed. If the command fails, keep both sheets and rerun it: an existing file is
 overwritten. Afterwards, mark the old sheet as replaced, and keep it. If a restore of the registry
 loses the replacement, repeat the command with both sheets.
 
-If your sheet is lost, run the command with --lost-sheet and --new-sheet in a wallet that has the
-passport. This replaces only the sheet, and whoever finds the old one can undo it for 72 hours.
+If your sheet is lost, run the command with --lost-sheet and --new-sheet on the device that created
+or last fully recovered the passport, not one added with --keep-keys. This replaces only the sheet,
+and whoever finds the old one can undo it for 72 hours.
 
 An unreachable vault does not stop the recovery. The exit code is 0, a warning names the vault, and
 -o json has "incomplete": true.`,
@@ -98,6 +99,10 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 		}
 		opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
 		run = recoverWallet
+	}
+	if opts.newSheet != "" && !opts.lostSheet { // the replacement locks that device out, so there is nothing left to undo
+		opts.changedElsewhere = "another device had changed the passport. If that was not you, " +
+			"check dcann strand list, dcann grant list and dcann vault ls --deleted"
 	}
 
 	err = opts.withDevice(ctx, func(dev *holder.Device) error { return run(ctx, opts, dev) })
@@ -204,9 +209,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	}
 	for _, g := range done.Grants {
 		if g.Status == string(grant.KeyGone) {
-			s.Say("the grant that you gave on %s to %s has stopped working. To keep it: dcann grant renew %s",
-				g.Issued.Format(time.RFC3339),
-				g.Company, short(g))
+			s.Say("a grant to %s, dated %s, has stopped working. A thief may have signed it, so renew it only if you gave it: "+
+				"dcann grant renew %s", g.Company, g.Issued.Format(time.RFC3339), short(g))
 		}
 	}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/core/walletdir/passports"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -29,6 +30,9 @@ type Submission struct {
 
 	// Same tells a repeated command from another one. If it is empty, cli.Fingerprint does.
 	Same string
+
+	// ChangedElsewhere, if set, replaces the warning that the passport also has changes from another wallet.
+	ChangedElsewhere string
 }
 
 // Context is what Submission.Sign works with.
@@ -93,7 +97,10 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 		l.Same = sub.Same
 		return l, err
 	}
-	l, result, err := Wallet(s).Send(ctx, c, wallet.Submission{Sign: sign, Submit: sub.Submit, Outbox: s.Outbox})
+
+	w := Wallet(s)
+	w.Say = func(format string, args ...any) { sub.say(s, format, args) }
+	l, result, err := w.Send(ctx, c, wallet.Submission{Sign: sign, Submit: sub.Submit, Outbox: s.Outbox})
 	if u, ok := errors.AsType[wallet.Unanswered](err); ok {
 		err = cli.Unanswered{Cause: u.Cause, Outbox: s.Outbox, Letter: u.Letter}
 	}
@@ -102,6 +109,22 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	}
 	return l, result, err
+}
+
+// say shows a message of the wallet. It rewords the warning about other changes, which are no fault of the accepted one.
+func (sub Submission) say(s *program.Session, format string, args []any) {
+	for _, arg := range args {
+		err, _ := arg.(error)
+		switch {
+		case errors.Is(err, errtag.ChangedElsewhere) && sub.ChangedElsewhere != "":
+			s.Say("%s", sub.ChangedElsewhere)
+			return
+		case errors.Is(err, errtag.ChangedElsewhere), errors.Is(err, errtag.OrganisationChanged):
+			s.Say("WARNING: the registry accepted your change. Separately, %v", err)
+			return
+		}
+	}
+	s.Say(format, args...)
 }
 
 // hasLetter reports whether an earlier run has left an object in the outbox, which may be nil.
