@@ -80,7 +80,10 @@ func TestStatus(t *testing.T) {
 	s.expect("a dead vault, 8 days after the expiry", dan.backdated(t, 8*24*time.Hour), "ended expired")
 
 	s.shell(t, `rm -r own; dcann gate restore --data own --revocations own.journal own.backup`)
-	s.startGate(t, gateFlags...)
+	gate = s.startGate(t, gateFlags...)
+
+	// A restored gate serves at once, but has no copy of the root zone yet.
+	testkit.Eventually(t, "the gate has the root zone", func() bool { return strings.Contains(gate.Log(), "following the root zone") })
 	s.expect("the vault is back", dan.grant, "active -")
 	s.expect("revoked, and lost in a restore", eve.grant, "ended revoked")
 
