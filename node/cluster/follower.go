@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/publish"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
 )
@@ -45,6 +46,7 @@ type follower struct {
 	self         *membership.Self
 	duplicates   *membership.Duplicates
 	retention    *maintenance.Retention
+	recent       *transport.RecentMembers
 
 	pauses        atomic.Uint64 // Status.Pauses
 	leaderChanges atomic.Uint64 // Status.LeaderChanges
@@ -72,6 +74,7 @@ func (f *follower) tick() {
 
 	f.self.UpdateSoleVoter(f.leadership.hasLed.Load())
 	f.self.UpdateRemoved()
+	f.recent.Note(f.raft.Members())
 	f.freshness.recordApplied(f.machine.Applied())
 
 	leader := f.raft.LeaderName()

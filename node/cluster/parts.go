@@ -233,6 +233,7 @@ func (c *Cluster) buildRequestPaths() {
 		self:         c.self,
 		duplicates:   c.duplicates,
 		retention:    c.retention,
+		recent:       &c.recentMembers,
 	}
 }
 
@@ -458,6 +459,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		Candidacy:       c.candidacy,
 		Replication:     c.replication,
 		FormerMembers:   formerMembers,
+		Recent:          &c.recentMembers,
 		Trusts:          c.others.Trusts,
 		OfferSnapshot:   c.offerSnapshot,
 		BeginTransfer:   c.retention.BeginTransfer,

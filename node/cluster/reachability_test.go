@@ -1,10 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
 )
@@ -72,5 +76,37 @@ func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
 			`msg="node unable to lead" on=n3`: 0,
 			`msg="member unreachable"`:        0,
 		})
+	})
+}
+
+// The members' settings still list a removed founder, so its connections are accepted, and only its Raft messages are refused.
+func TestRemovedFounderCausesWarningOnlyIfItKeepsCalling(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.waitAllUp()
+		f.makeLeader("n1").mustRemove(t, "n3")
+		f.mustHavePassports("n2", f.createPassports("n1", 1)...)
+
+		links := f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) { return nil, io.EOF })
+		stub, err := links.Transport()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stub.(io.Closer).Close()
+		requestVote := func() {
+			request := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: 1000}
+			if err := stub.RequestVote("n2", "", request, new(raft.RequestVoteResponse)); err == nil {
+				t.Error("n2 has answered a removed node's request for a vote")
+			}
+		}
+
+		requestVote()
+		requestVote()
+		f.expectLines(time.Second, map[string]int{`level=INFO msg="removed sender refused" on=n2`: 1, `msg="sender refused"`: 0})
+
+		f.server("n1").halt() // an idle node makes the virtual minutes cheap
+		time.Sleep(10 * time.Minute)
+		requestVote()
+		f.expectLines(time.Second, map[string]int{`level=WARN msg="sender refused" on=n2`: 1})
 	})
 }

@@ -30,14 +30,15 @@ var ErrNodeRemoved = errors.New("the node was removed")
 
 // The network between the nodes.
 const (
-	MemberUnreachable  Kind = "member unreachable"
-	MemberReachable    Kind = "member reachable"
-	CertificateExpired Kind = "certificate expired"
-	PeerPortProblem    Kind = "peer port problem"
-	SenderRefused      Kind = "sender refused"
-	RegistrySplit      Kind = "registry split"
-	SnapshotNotSent    Kind = "snapshot not sent"
-	SnapshotStalled    Kind = "snapshot stalled"
+	MemberUnreachable    Kind = "member unreachable"
+	MemberReachable      Kind = "member reachable"
+	CertificateExpired   Kind = "certificate expired"
+	PeerPortProblem      Kind = "peer port problem"
+	SenderRefused        Kind = "sender refused"
+	RemovedSenderRefused Kind = "removed sender refused"
+	RegistrySplit        Kind = "registry split"
+	SnapshotNotSent      Kind = "snapshot not sent"
+	SnapshotStalled      Kind = "snapshot stalled"
 )
 
 // Health and time.

@@ -29,6 +29,7 @@ type FilterConfig struct {
 	Candidacy     Candidacy
 	Replication   *Replication
 	FormerMembers *FormerMembers // nil if no recovery left a member behind
+	Recent        *RecentMembers
 
 	Trusts        func(name string) bool                       // reports whether a node is a member
 	OfferSnapshot func(name string, size int64) error          // returns an error if the member has no room for a snapshot
@@ -48,6 +49,7 @@ type Filter struct {
 	accepted  chan raft.RPC // read by Raft's main loop
 	receiving atomic.Bool   // that loop is reading a snapshot
 	refused   sync.Map      // the names of the senders whose refusal was logged
+	excused   sync.Map      // the same, for the refusals just after a removal
 }
 
 // NewFilter returns a filter whose Transport the caller must set. No message reaches Raft until Run is called.

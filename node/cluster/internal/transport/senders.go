@@ -3,6 +3,10 @@ package transport
 import (
 	"fmt"
 	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/internal/event"
 )
@@ -25,6 +29,15 @@ func (f *Filter) AcceptsSender(name string) bool {
 
 // logRefusal tells the operator about a refused sender, once for each name.
 func (f *Filter) logRefusal(name string) {
+	// A node that has missed the entry which removes it stands for election. Only later messages may mean a stolen key.
+	if since, ok := f.Recent.sinceMember(name); ok && since < removalGrace {
+		if _, logged := f.excused.LoadOrStore(name, true); !logged {
+			what := fmt.Sprintf("Raft messages of node %s are refused, because it was just removed: stop it", name)
+			f.Event(event.RemovedSenderRefused, what, "member", name)
+		}
+		return
+	}
+
 	if _, logged := f.refused.LoadOrStore(name, true); logged {
 		return
 	}
@@ -36,4 +49,36 @@ func (f *Filter) logRefusal(name string) {
 	what := fmt.Sprintf("Raft messages of node %s are refused, because node %s does not know it as a member: "+
 		"if it was removed, stop it", name, f.Name)
 	f.Event(event.SenderRefused, what, "member", name)
+}
+
+// removalGrace is how long an operator may take to stop a removed node before its Raft messages cause a warning.
+const removalGrace = 10 * time.Minute
+
+// RecentMembers remembers when each node was last a member. The zero value is ready to use, and safe for concurrent use.
+type RecentMembers struct {
+	mu   sync.Mutex
+	seen map[string]time.Time
+}
+
+// Note records the current members.
+func (r *RecentMembers) Note(members raft.Configuration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if r.seen == nil {
+		r.seen = map[string]time.Time{}
+	}
+	now := time.Now()
+	for _, member := range members.Servers {
+		r.seen[string(member.ID)] = now
+	}
+}
+
+// sinceMember returns how long ago a node was last a member. ok is false if it has not been one since this node started.
+func (r *RecentMembers) sinceMember(name string) (since time.Duration, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	seen, ok := r.seen[name]
+	return time.Since(seen), ok
 }
