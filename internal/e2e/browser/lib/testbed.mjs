@@ -225,6 +225,15 @@ export async function register(name, flags, { country = 'xz', accredited = true 
   }
 
   await dcann(['prove', id], { country })
+
+  // While it collects offers, the wallet's host may have cached the record from just before its accreditation.
+  if (accredited && testbed.wallet) {
+    await until(`the wallet's host to see the accreditation of ${name}`, async () => {
+      const response = await fetch(`${testbed.wallet.url.replace('dcann-wallet.', '')}/v1/records/${id}`)
+      const { organisation } = await response.json()
+      return organisation?.status === 'active'
+    })
+  }
   return { id, name, key, rotation }
 }
 

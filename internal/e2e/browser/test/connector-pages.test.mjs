@@ -45,11 +45,12 @@ test("the connector's page names the company, and Cancel returns to the applicat
   assert.equal(searchParams.get('error'), 'access_denied')
   assert.equal(searchParams.get('state'), 's1')
 
+  // The connector has the company's whole domain, so its error pages have no home page to link to.
   await signIn(`http://localhost:${port}/unlisted`)
-  assert.equal(await page.getByRole('link').getAttribute('href'), `${connector.issuer}/`)
+  assert.equal(await page.getByRole('link').count(), 0)
   await checkScreen(page, 'connector-misconfigured')
 
   await page.goto(`${connector.issuer}/answer?state=unknown`)
-  assert.equal(await page.getByRole('link').getAttribute('href'), `${connector.issuer}/`)
+  assert.equal(await page.getByRole('link').count(), 0)
   await checkScreen(page, 'connector-expired')
 })

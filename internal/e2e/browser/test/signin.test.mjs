@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { fetchJSON, hostURL } from '../lib/http.mjs'
-import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
 import { msg } from '../lib/texts.mjs'
 import { waitForText } from './steps-grants.mjs'
 import { createPassport, press, waitForScreen } from './steps-passport.mjs'
@@ -18,13 +17,6 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
     'Book Club',
     `--role recipient --domain ${domain} --use ServicePersonalisation:Name+EmailAddress+PhysicalAddress`,
   )
-
-  // While collecting offers, the host may have cached the club's record from just before its accreditation.
-  await until('the host to see the accreditation', async () => {
-    const { organisation } = await fetchJSON(hostURL(`/v1/records/${club.id}`))
-    return organisation?.status === 'active'
-  })
-
   const phone = await newPhone()
   const requestFlags = (shapes) => ` --purpose ServicePersonalisation --life P90D --shape ${shapes}`
   let link
