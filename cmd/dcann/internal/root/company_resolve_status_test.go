@@ -86,9 +86,10 @@ func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
 		})
 		defer resolver.Close()
 
-		for args, stale := range map[string]string{id: "STALE", id + " " + id: "STALE", id + " -o csv": "stale,"} {
-			runAt(t, resolver.URL, strings.Fields("resolve --unverified "+args)...).
-				expect(program.ExitOK, stale+" as of 2000-01-01", "zoneStale", "a restore has ended")
+		inText := []string{"STALE as of 2000-01-01", "zoneStale", "a restore has ended the registry's log example/xz"}
+		inCSV := []string{"stale, as of 2000-01-01", "zoneStale", "restarted after example/xz"}
+		for args, want := range map[string][]string{id: inText, id + " " + id: inText, id + " -o csv": inCSV} {
+			runAt(t, resolver.URL, strings.Fields("resolve --unverified "+args)...).expect(program.ExitOK, want...)
 		}
 	})
 }
