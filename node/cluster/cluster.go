@@ -47,7 +47,7 @@ type Cluster struct {
 	// The background work.
 	reports       *report.Table
 	replication   *transport.Replication
-	recentMembers transport.RecentMembers
+	recentMembers *transport.RecentMembers
 	clocks        *health.Clocks
 	health        *health.Monitor
 	transferWatch *handover.TransferWatch

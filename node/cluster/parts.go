@@ -106,6 +106,7 @@ func (c *Cluster) buildHealth() {
 		State:        c.data.State,
 		Machine:      c.machine,
 	}
+	c.recentMembers = new(transport.RecentMembers)
 	c.replication = &transport.Replication{
 		Name:            c.cfg.Name,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,
@@ -233,7 +234,7 @@ func (c *Cluster) buildRequestPaths() {
 		self:         c.self,
 		duplicates:   c.duplicates,
 		retention:    c.retention,
-		recent:       &c.recentMembers,
+		recent:       c.recentMembers,
 	}
 }
 
@@ -459,7 +460,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		Candidacy:       c.candidacy,
 		Replication:     c.replication,
 		FormerMembers:   formerMembers,
-		Recent:          &c.recentMembers,
+		Recent:          c.recentMembers,
 		Trusts:          c.others.Trusts,
 		OfferSnapshot:   c.offerSnapshot,
 		BeginTransfer:   c.retention.BeginTransfer,
