@@ -7,7 +7,7 @@ import "time"
 const MaxStaleness = 5 * time.Second
 
 // Limits of the parts of a record (FORMAT.md, "Records"). They are part of the contract, not settings. A changed
-// limit is a changed rule, so it needs a new level (DESIGN 8).
+// limit is a changed rule, so it needs a new cluster version (DESIGN 8).
 const (
 	MaxRotation  = 5
 	MaxKeys      = 16

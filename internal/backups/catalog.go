@@ -18,7 +18,7 @@ type Catalog struct {
 	Backups []Backup     // the oldest first
 	Changes []ChangeFile // in the order of their ranges
 
-	pieces    []piece // pieces of gate journals, oldest first
+	pieces    []piece // pieces of gates' revocation journals, oldest first
 	files     []File  // all files, including those of other servers
 	locations []string
 }

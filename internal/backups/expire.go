@@ -64,8 +64,8 @@ func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 	return append(removed, j.expireSmallFiles(ctx, newest.Backup)...)
 }
 
-// expireSmallFiles removes the change files or the pieces of journals that the remaining backups do not need. It returns the
-// paths of any backups that it removes with them.
+// expireSmallFiles removes the change files or the revocation journal pieces that the remaining backups do not need. It returns
+// the paths of any backups that it removes with them.
 func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	isGate := j.source.SaveJournal != nil
 	isRegistry := newest.Index > 0

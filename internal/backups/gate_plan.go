@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file chooses the backup and the journals of a gate's restore.
+// This file chooses the backup and the revocation journals of a gate's restore.
 
 // AcceptFlag is the flag that sets GateOptions.Accepted.
 const AcceptFlag = "accept-journal-copy"

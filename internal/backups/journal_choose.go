@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// This file chooses the stored journals that a gate's restore replays.
+// This file chooses the stored revocation journals that a gate's restore replays.
 
 // Journals holds the journal files and pieces that a restore may use. The zero value is empty.
 type Journals struct {

@@ -24,8 +24,8 @@ func (f File) listed(kind string, made time.Time, timeline string) Listed {
 	return Listed{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
 }
 
-// List returns the files to show, oldest first: all backups and plain journal copies, and, for each timeline, the last
-// change file of each node and the last piece of each journal.
+// List returns the files to show, oldest first: all backups and plain copies of revocation journals, and, for each timeline,
+// the last change file of each node and the last piece of each journal.
 func (c Catalog) List() []Listed {
 	all := []Listed{}
 	for _, b := range c.Backups {

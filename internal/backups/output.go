@@ -17,7 +17,7 @@ type Source struct {
 	// Report tells the server that a good backup is stored.
 	Report func() error
 
-	// SaveJournal is set only for a gate. It stores the journal beside a dated backup, before anything expires.
+	// SaveJournal is set only for a gate. It stores the revocation journal beside a dated backup, before anything expires.
 	SaveJournal func() error
 
 	// Record and Members are set only for a registry node. Record adds a file to the node's lastbackup.Manifest, and is safe

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Anyone is the grantee of an open grant.
+// Anyone takes the place of the company's ID in an open grant.
 const Anyone registry.ID = "anyone"
 
 // Grantee is the company that receives a grant. Selling the company raises its epoch, so the buyer

@@ -177,14 +177,14 @@ type NodeCheck struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// ClockReport describes a node's clock, and the journal entries that are dated ahead of it.
+// ClockReport describes a node's clock, and the change feed entries that are dated ahead of it.
 type ClockReport struct {
 	Node  string    `json:"node"`
 	Time  time.Time `json:"time"`                  // by its clock
 	Doubt string    `json:"doubt,omitempty"`       // why the clock may be wrong: the node then writes nothing
 	Ahead int64     `json:"aheadMillis,omitempty"` // how far registry time is ahead of the clock; 0 up to 5 s
 
-	// Written lists the first journal entries that are dated more than 5 s ahead of the node's clock
+	// Written lists the first change feed entries that are dated more than 5 s ahead of the node's clock
 	// (DESIGN 6, rule 5). Count is the total number of such entries.
 	Written []Event `json:"written,omitempty"`
 	Count   uint64  `json:"count,omitempty"`

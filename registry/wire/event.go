@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Event is one journal entry, as returned by GET /v1/events (DESIGN 8). An event about a passport
+// Event is one change feed entry, as returned by GET /v1/events (DESIGN 8). An event about a passport
 // identifies it only by its subject key, so a reader must know the identifier to follow the passport. An
 // event about an organisation or a policy includes the whole signed object.
 //
-// Positions increase, but can have gaps. The gaps are seals, which are also journal entries, but are sent
+// Positions increase, but can have gaps. The gaps are seals, which are also feed entries, but are sent
 // only on request (ParamSeals).
 //
 // In NDJSON, each event is one line, and an empty line is a heartbeat. In a server-sent event, the id is

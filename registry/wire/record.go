@@ -19,7 +19,7 @@ type Record struct {
 	Created  Time                `json:"created"`
 	Updated  Time                `json:"updated"`          // registry time of the head
 	FinalAt  Time                `json:"finalAt,omitzero"` // until then, a stronger key can undo the head
-	Position uint64              `json:"position"`         // journal position of the record's last change
+	Position uint64              `json:"position"`         // change feed position of the record's last change
 	Record   jsontext.Value      `json:"record,omitzero"`  // as signed
 	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
 
@@ -148,7 +148,7 @@ type OrganisationPage struct {
 }
 
 // Submitted is the response to an operation or statement. The status is 201, or 200 if the registry already
-// had it. Position is the position of its journal entry. The Dcann-Index header gives the Raft index from
+// had it. Position is the position of its change feed entry. The Dcann-Index header gives the Raft index from
 // which it is visible on every node.
 type Submitted struct {
 	ID       registry.ID   `json:"id"` // the record that it is about
@@ -193,7 +193,7 @@ type Registry struct {
 	Contact string `json:"contact,omitzero"`
 }
 
-// Incarnation is the current incarnation of a registry's journal (DESIGN 8). A new one starts after a
+// Incarnation is the current incarnation of a registry's change feed (DESIGN 8). A new one starts after a
 // restore, or after a recovery that may have lost entries.
 type Incarnation struct {
 	Number   uint64 `json:"number"`   // as in Cursor

@@ -66,7 +66,7 @@ func (s *state) next(conn *connection) *state {
 // Grant returns the verified grant: the one with which the Access began, or its newest successor.
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
-// Locations returns the URLs of the granted strands that the gate allowed when it issued the last token. Each URL ends
+// Locations returns the URLs of the grant's strands that the gate allowed when it issued the last token. Each URL ends
 // in "/". There is at least one, unless the grant contains only identity links (attestations). The URLs change when the
 // holder moves to another vault, and this Access then maps the old URLs to the new ones.
 func (a *Access) Locations() (locations []string) {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file is the HTTP client of an Access. It adds the grant's access token to requests for the granted strands, which are
+// This file is the HTTP client of an Access. It adds the grant's access token to requests for the grant's strands, which are
 // folders in the holder's vault. The gate is the vault's server.
 
 // Client returns an HTTP client for the URLs below Locations. To keep the token from leaking, it rejects all other URLs

@@ -19,7 +19,7 @@ import (
 // its successors. A successor is a grant that replaces another, after the holder has renewed it or moved to another vault.
 //
 // A grant's fields have JWT names: Iss is the holder who signed it, Aud the vault's provider, Iat the issue time, and Exp the
-// expiry. Its Paths name the granted strands, which are folders in the vault.
+// expiry. Its Paths name the strands that it covers, which are folders in the vault.
 
 // maxSuccessors limits the chain of successors that one call follows, since gates could name them endlessly.
 const maxSuccessors = 32

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file lists and adds files in a granted strand, which is a folder in the holder's vault. The gate is the vault's server.
+// This file lists and adds files in a grant's strands, which are folders in the holder's vault. The gate is the vault's server.
 
 // needsNewToken reports whether a request that failed with err may succeed with a new token.
 func needsNewToken(err error) bool {

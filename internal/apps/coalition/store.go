@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// The keys of the rows. Their values are JSON.
+// The keys of the rows. Each comment describes the row's value, which is stored as JSON.
 const (
-	keyHead      = "coalition" // head
-	keyNewest    = "newest"    // release
-	prefixGate   = "gate/"     // + provider: gateRow
-	prefixMember = "member/"   // + provider/grant: when it was first seen, in seconds since 1970
+	keyHead      = "coalition" // a head: the format version, the coalition's ID and the store's creation time
+	keyNewest    = "newest"    // a release: the most recently published table
+	prefixGate   = "gate/"     // "gate/<provider ID>" has a gateRow: the gate's receipt cursor and member count
+	prefixMember = "member/"   // "member/<provider ID>/<grant ID>" has the time the grant was first seen, in Unix seconds
 
 	format = 1
 )
