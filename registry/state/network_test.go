@@ -14,7 +14,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/resolver"
 )
 
 // This file has the fixture for tests with several countries.
@@ -24,7 +23,7 @@ type network struct {
 	t          *testing.T
 	xa, xb, xc *fixture
 	trust      *proof.Trust
-	failing    map[registry.Country]resolver.Kind // how a country fails when a resolver asks it
+	failures   sync.Map // from registry.Country to resolver.Kind
 
 	serving  sync.Mutex
 	requests []string // country and path of each request of a resolver
@@ -37,7 +36,7 @@ func newNetwork(t *testing.T) *network {
 }
 
 func foundNetwork(t *testing.T) *network {
-	n := &network{t: t, failing: map[registry.Country]resolver.Kind{}}
+	n := &network{t: t}
 	newCountry := func(country registry.Country) *fixture {
 		fx := &fixture{t: t, store: n.open(), now: start, accreditationKey: testkit.Key(), country: country}
 		p := registry.DefaultPolicy(country)

@@ -29,7 +29,7 @@ import (
 
 // Registry implements resolver.Trust.
 func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
-	switch kind := n.failing[c]; kind {
+	switch kind := n.failure(c); kind {
 	case hasLeft:
 		return resolver.Registry{}, &resolver.Error{Kind: resolver.Suspended}
 	case resolver.Suspended, resolver.Untrusted:
@@ -38,13 +38,24 @@ func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Regi
 	return resolver.Registry{Nodes: []string{"http://" + string(c)}, Signers: n.trust, Transport: n}, nil
 }
 
+// setFailure makes a country fail. The fetches that a search has abandoned may still be running.
+func (n *network) setFailure(c registry.Country, kind resolver.Kind) { n.failures.Store(c, kind) }
+
+func (n *network) clearFailures() { n.failures.Clear() }
+
+// failure returns how a country fails when a resolver asks it.
+func (n *network) failure(c registry.Country) resolver.Kind {
+	kind, _ := n.failures.LoadOrStore(c, noError)
+	return kind.(resolver.Kind)
+}
+
 // hasLeft is the failure of a country that has left the federation.
 const hasLeft resolver.Kind = "left"
 
 // Remaining implements resolver.Federation.
 func (n *network) Remaining(left registry.Country) (all []registry.Country) {
 	for _, fx := range n.all() {
-		if n.failing[left] == hasLeft && n.failing[fx.country] != hasLeft {
+		if n.failure(left) == hasLeft && n.failure(fx.country) != hasLeft {
 			all = append(all, fx.country)
 		}
 	}
@@ -60,7 +71,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	defer n.serving.Unlock()
 	n.requests = append(n.requests, r.URL.Host+r.URL.Path)
 	typ, body, err := fx.serve(r)
-	switch n.failing[fx.country] {
+	switch n.failure(fx.country) {
 	case resolver.Unreachable:
 		return nil, io.EOF
 	case resolver.Moved: // a node leaves the history out, and names another country
@@ -169,13 +180,13 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	}
 
 	for kind, want := range cases {
-		n.failing["xb"] = kind
+		n.setFailure("xb", kind)
 		wantStrand(n.newResolver(), want, false)
 		if kind == resolver.Unreachable {
 			want = endpoint
 		}
 		wantStrand(warm, want, want == endpoint)
-		clear(n.failing)
+		n.clearFailures()
 		wantStrand(warm, endpoint, false)
 	}
 
@@ -186,7 +197,7 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 
 	n.xb.mustSucceed(n.xb.submitStatus(vault.id, vault.head, registry.OrgSuspended, 1))
 	wantStrand(warm, "provider-suspended", false)
-	n.failing["xb"] = resolver.Unreachable
+	n.setFailure("xb", resolver.Unreachable)
 	n.advance(proof.MaxAge)
 	n.resolve(warm, &vault.person, resolver.Unreachable) // a suspended provider is never served stale
 }
@@ -228,11 +239,11 @@ func TestResolverFollowsMoves(t *testing.T) {
 	}
 
 	// With the country of origin suspended, only a resolver that knows the new home finds the passport.
-	n.failing["xa"] = resolver.Suspended
+	n.setFailure("xa", resolver.Suspended)
 	n.advance(time.Hour)
 	n.resolve(warm, alice, noError)
 	n.resolve(n.newResolver(), alice, resolver.Suspended)
-	clear(n.failing)
+	n.clearFailures()
 
 	// Both resolvers see an erasure in the new home.
 	n.xb.mustDeactivate(alice)
@@ -283,11 +294,11 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	alice := n.xa.createPassport()
 	r := n.newResolver()
 	n.move(alice, n.xa, n.xb)
-	n.failing["xa"] = resolver.Moved // xa now claims that the passport went to xc
+	n.setFailure("xa", resolver.Moved) // xa now claims that the passport went to xc
 	n.resolve(r, alice, resolver.Unverifiable)
-	n.failing["xc"] = resolver.Untrusted
+	n.setFailure("xc", resolver.Untrusted)
 	n.resolve(r, alice, resolver.Unverifiable)
-	clear(n.failing)
+	n.clearFailures()
 	n.resolve(r, alice, noError)
 }
 
@@ -310,12 +321,12 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 			n.advance(later)
 			n.resolve(r, alice, noError)
 			n.transferAndClose(alice, n.xa, n.xb)
-			n.failing["xc"] = resolver.Unverifiable // xb still says that the passport has left for xc
+			n.setFailure("xc", resolver.Unverifiable) // xb still says that the passport has left for xc
 			if _, e := n.resolve(r, alice, resolver.Moved); e.Result.To != "xb" {
 				t.Errorf("got %v, want it on its way to xb", e)
 			}
 
-			n.failing["xb"] = resolver.Unreachable
+			n.setFailure("xb", resolver.Unreachable)
 			n.advance(2 * resolver.DefaultRefresh)
 			n.resolve(r, alice, resolver.Unreachable)
 		})
@@ -335,7 +346,7 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n.move(far, n.xb, n.xc)
 	n.move(moving, n.xa, n.xb)
 	n.transferAndClose(moving, n.xb, n.xc)
-	n.failing["xa"] = hasLeft
+	n.setFailure("xa", hasLeft)
 	r := n.newResolver()
 
 	for _, p := range []*person{movedOut, far} {
@@ -372,14 +383,14 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	}
 
 	// An unreachable country matters only if the passport is not found elsewhere.
-	n.failing["xb"] = resolver.Unreachable
+	n.setFailure("xb", resolver.Unreachable)
 	n.resolve(n.newResolver(), movedOut, noError)
 	n.resolve(n.newResolver(), stayed, resolver.Unreachable) // it may be there
-	n.failing["xb"] = hasLeft
+	n.setFailure("xb", hasLeft)
 	n.resolve(n.newResolver(), far, noError)
 
 	// There is no search if xa is merely suspended.
-	n.failing["xa"] = resolver.Suspended
+	n.setFailure("xa", resolver.Suspended)
 	n.resolve(n.newResolver(), movedOut, resolver.Suspended)
 }
 
@@ -398,7 +409,7 @@ func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 
 	n.move(back, n.xb, n.xa)
 	n.advance(time.Hour)
-	n.failing["xb"] = hasLeft
+	n.setFailure("xb", hasLeft)
 	if found, _ := n.resolve(r, back, noError); found.Head != back.head {
 		t.Errorf("got %+v, want its newest operation", found)
 	}
