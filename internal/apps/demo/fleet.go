@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -99,23 +98,6 @@ func (c *fleet) ask(ctx context.Context, n *process, limit time.Duration, answer
 		return err
 	}
 	return json.Unmarshal(out.Bytes(), answer)
-}
-
-// freeAddresses returns n addresses of this machine on which nobody listens now. By default, Linux does not
-// give their ports to outgoing connections. So a node that restarts finds its address still free.
-func freeAddresses(n int) (list []string, err error) {
-	const tries = 1000
-	for range tries {
-		if len(list) == n {
-			return list, nil
-		}
-		var l net.Listener
-		if l, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 20000+rand.IntN(12000))); err == nil {
-			defer l.Close() // only at the end, so that no address is found twice
-			list = append(list, l.Addr().String())
-		}
-	}
-	return nil, fmt.Errorf("no free port between 20000 and 32000 in %d tries: %w", tries, err)
 }
 
 // start starts nodes and waits until they answer.

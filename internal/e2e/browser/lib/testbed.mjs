@@ -1,6 +1,7 @@
 // The servers of all journeys, as real processes on loopback: two countries of one node under a root zone, two vaults,
 // the example shop and the wallet's host.
 import { execFile, spawn } from 'node:child_process'
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -245,35 +246,36 @@ export const testbed = /** @type {{dir: string, xz: Server, xy: Server, wallet: 
   vault: Server & Organisation, vault2: Server & Organisation, shop: Server & Organisation}} */ ({ dir })
 
 /**
- * A port that looks free may belong to a server that is stopped or yet to start, and directories are named after ports.
- * @type {Set<number>}
- */
-const usedPorts = new Set()
-
-/**
  * Returns free ports below those of outgoing connections, so that a server that restarts finds its port free. No port
  * is returned twice.
  * @param {number} count
  */
 export async function freePorts(count) {
-  /** @type {Map<number, import('node:net').Server>} */
-  const held = new Map()
-  while (held.size < count) {
+  const ports = []
+  while (ports.length < count) {
     const port = 20000 + Math.floor(Math.random() * 12000)
-    if (usedPorts.has(port)) continue
-
-    usedPorts.add(port)
-    const server = createServer().listen(port, '127.0.0.1')
-    try {
-      await once(server, 'listening')
-      held.set(port, server)
-    } catch {
-      // The port is in use, so try another.
-    }
+    if (await reserve(port)) ports.push(port)
   }
+  return ports
+}
 
-  await Promise.all([...held.values()].map((server) => once(server.close(), 'close')))
-  return [...held.keys()]
+/**
+ * Checks that a TCP port is free, and holds the UDP port of the same number until the process ends, as dcann demo does.
+ * Without that, a port that looks free may belong to a server that is stopped or yet to start.
+ * @param {number} port
+ */
+async function reserve(port) {
+  const socket = createSocket('udp4').unref()
+  try {
+    await once(socket.bind(port, '127.0.0.1'), 'listening')
+    const server = createServer().listen(port, '127.0.0.1')
+    await once(server, 'listening')
+    await once(server.close(), 'close')
+    return true
+  } catch {
+    socket.close()
+    return false
+  }
 }
 
 /**

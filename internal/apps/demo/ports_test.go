@@ -1,0 +1,39 @@
+package demo
+
+import (
+	"net"
+	"runtime"
+	"testing"
+)
+
+// Among 12,000 ports, 450 independent picks have a duplicate in all but one of 4,000 runs.
+func TestAddressIsNotPickedAgainBeforeItsServerStarts(t *testing.T) {
+	picked := map[string]bool{}
+	for range 45 {
+		addresses, err := freeAddresses(10)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, address := range addresses {
+			if picked[address] {
+				t.Fatalf("got %s twice", address)
+			}
+			picked[address] = true
+		}
+		runtime.GC() // a reservation must outlast it
+	}
+}
+
+func TestServerCanListenOnReservedAddress(t *testing.T) {
+	addresses, err := freeAddresses(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	listener, err := net.Listen("tcp", addresses[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener.Close()
+}
