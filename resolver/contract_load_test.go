@@ -76,7 +76,7 @@ func (r *run) pauseAndRecover(nodes int) {
 	r.wantResults(since(calls, recovered), 3*time.Second)
 }
 
-func unevenResponses(r *run) {
+func unevenResponses(r *run) []call {
 	r.topology = pick(r.random, oneURL...)
 	r.startCounted()
 	r.network.setResponseTimes(500*time.Millisecond, 6*time.Second)
@@ -88,13 +88,36 @@ func unevenResponses(r *run) {
 		r.Errorf("%d lookups have caused %d requests, want at most 15%% more", len(calls), requests)
 	}
 
-	// The server's deadline of 3 s leaves time for 40 to 45% of the responses.
-	mayFail := 0
 	if r.frontEnd == httpServer {
-		mayFail = len(calls) * 70 / 100
+		return calls
 	}
-	if missed := failed(calls); len(missed) > mayFail {
-		r.Errorf("%d of %d lookups have failed, want at most %d. The first: %s", len(missed), len(calls), mayFail, missed[0])
+
+	// One response always arrives within the timeout. Two may not, and a lookup needs two if the stored checkpoint changes meanwhile.
+	for _, c := range failed(calls) {
+		timedOut := c.took >= resolver.DefaultTimeout
+		neededTiles := strings.Contains(c.err.Error(), "this resolver has a checkpoint")
+		if !timedOut || !neededTiles {
+			r.Errorf("a lookup has failed, and not for a timeout in its second round trip: %s", c)
+		}
+	}
+	return calls
+}
+
+// checkUnevenResults checks that a resolver does not keep the load low by failing its callers. The shares are those of all seeds
+// together, since one seed may be unlucky: 2 s without any response open the server's breaker, and only a quarter of its probes succeed.
+func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
+	mayFailPercent := map[frontEnd]int{
+		httpServer: 70, // its deadline of 3 s leaves time for 40 to 45% of the responses
+		goPackage:  1,
+		command:    0, // its timeout leaves time for both round trips
+	}
+
+	for front, calls := range callsAt {
+		missed := failed(calls)
+		t.Logf("with uneven responses, %d of %d lookups have failed in %s", len(missed), len(calls), front)
+		if 100*len(missed) > mayFailPercent[front]*len(calls) {
+			t.Errorf("that is more than %d%%. The first: %s", mayFailPercent[front], missed[0])
+		}
 	}
 }
 

@@ -30,6 +30,7 @@ const scenarioCount = 16
 // checkContract runs consecutive seeds. Any scenarioCount of them have each scenario.
 func checkContract(t *testing.T, first, seeds uint64) {
 	var besideHungNode []call
+	uneven := map[frontEnd][]call{}
 	scenarios := [scenarioCount]struct {
 		name string
 		play func(*run)
@@ -45,7 +46,7 @@ func checkContract(t *testing.T, first, seeds uint64) {
 		{"unreachable country", unreachableCountry},
 		{"permanent fault", permanentFault},
 		{"paused registry", pausedRegistry},
-		{"uneven responses", unevenResponses},
+		{"uneven responses", func(r *run) { uneven[r.frontEnd] = append(uneven[r.frontEnd], unevenResponses(r)...) }},
 		{"rate limit", halfQuota},
 		{"list through rate limit", listThroughRateLimit},
 		{"hung registry", hungRegistry},
@@ -63,6 +64,8 @@ func checkContract(t *testing.T, first, seeds uint64) {
 			})
 		})
 	}
+
+	checkUnevenResults(t, uneven)
 
 	missed := late(besideHungNode, 15*time.Second)
 	t.Logf("beside a hung node, %d of %d callers took longer than 15 s", len(missed), len(besideHungNode))
