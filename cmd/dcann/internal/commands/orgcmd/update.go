@@ -112,9 +112,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			id = history.Lineage().ID
 			domain = r.Domain
 		}
-		if opts.flags.Changed("endpoint") && len(r.Endpoints) > 0 && r.Endpoints[0].Protocol != registry.ProtocolHTTP {
-			s.Say("WARNING: wallets and companies look for a gate only at the first endpoint, and %s has the protocol %s: "+
-				"if you run a gate, name its URL first", r.Endpoints[0].URL, r.Endpoints[0].Protocol)
+		if opts.flags.Changed("endpoint") {
+			warnIfFirstEndpointIsNoGate(s, r)
 		}
 		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
 			s.Say(signkeys.ReusedID, keyID)
@@ -135,23 +134,35 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if err := opts.Update(ctx, registry.Organisation, edit); err != nil {
 		return err
 	}
-	if opts.Unsigned != "" {
-		for _, remedy := range remedies {
-			s.Say("once this change is signed and submitted, %s", remedy)
-		}
-		if endsAccreditation {
-			s.Say("to stay accredited, sign with --send-at for a time that you have agreed with the registry's operator, " +
-				"and hand the signed file to the operator")
-		}
-		sayHowToConfirm(s, id, domain)
-		return nil
-	}
 
+	if opts.Unsigned != "" {
+		notes = notesBeforeSigning(remedies, endsAccreditation)
+	}
 	for _, note := range notes {
 		s.Say("%s", note)
 	}
 	sayHowToConfirm(s, id, domain)
 	return nil
+}
+
+// notesBeforeSigning returns the advice for a change that was written to a file.
+func notesBeforeSigning(remedies []string, endsAccreditation bool) (notes []string) {
+	for _, remedy := range remedies {
+		notes = append(notes, "once this change is signed and submitted, "+remedy)
+	}
+	if endsAccreditation {
+		notes = append(notes, "to stay accredited, sign with --send-at for a time that you have agreed with the registry's operator, "+
+			"and hand the signed file to the operator")
+	}
+	return notes
+}
+
+func warnIfFirstEndpointIsNoGate(s *program.Session, r *registry.Record) {
+	if len(r.Endpoints) == 0 || r.Endpoints[0].Protocol == registry.ProtocolHTTP {
+		return
+	}
+	s.Say("WARNING: wallets and companies look for a gate only at the first endpoint, and %s has the protocol %s: "+
+		"if you run a gate, name its URL first", r.Endpoints[0].URL, r.Endpoints[0].Protocol)
 }
 
 // keyChange reads the flags for sign keys, and the key files that they name.
