@@ -123,7 +123,7 @@ test('a double tap revokes nothing, and a confirmed revocation ends only the com
   await tap()
   await checkScreen(page, 'revoke')
   await answerDialog(phone, msg('cancel'))
-  await dialog.waitFor({ state: 'detached' })
+  await page.locator('dialog').waitFor({ state: 'detached' }) // a closed dialog loses its role before it is removed
 
   // On another screen, the dialog's own button may appear under the finger.
   const survivesSecondTap = await stopOther.evaluate((button) => {
