@@ -227,9 +227,11 @@ func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	}
 }
 
-// unansweredLevel returns the level for a line about a 502 or 503. A leader's planned stop is routine at its followers too.
+// unansweredLevel returns the level for a line about a 502 or 503. A leader's planned stop is routine at its followers too,
+// and so are the connections that it closes. If the leader has crashed instead, the next lines are warnings.
 func unansweredLevel(w http.ResponseWriter, err error) slog.Level {
-	if strings.Contains(err.Error(), peertext.ShuttingDown) {
+	text := err.Error()
+	if strings.Contains(text, peertext.ShuttingDown) || strings.Contains(text, peertext.LeaderHungUp) {
 		return slog.LevelInfo
 	}
 	return requestlog.UnansweredLevel(w)

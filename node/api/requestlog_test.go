@@ -75,6 +75,8 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		lookUp(1, http.StatusServiceUnavailable)
 		cl.bounded = registry.Errorf(registry.Unavailable, "the node is shutting down: ask another") // from the leader, and no warning
 		lookUp(1, http.StatusServiceUnavailable)
+		cl.bounded = registry.Errorf(registry.Unavailable, "outcome unknown; the connection to the leader has ended") // nor is this
+		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{
 			`level=WARN msg="request not answered"`: 21, `msg="request failed"`: 25, `cut off" not_logged_before=5`: 1,

@@ -36,6 +36,10 @@ var (
 	}
 )
 
+func outcomeUnknownBecause(reason string) error {
+	return fmt.Errorf("%w; %s", errOutcomeUnknown, reason)
+}
+
 // stateWriteError returns the error for a client when the state's files cannot be written for the given reason.
 func stateWriteError(reason error) error {
 	if errors.Is(reason, syscall.EMFILE) || errors.Is(reason, syscall.ENFILE) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/calls"
@@ -129,7 +130,20 @@ func (w *writes) forwardFailed(err error) error {
 	if errors.Is(unreached.Cause, calls.ErrNotSent) { // the leader has done nothing, so a retry is safe
 		return w.leadership.Explain(calls.ErrNoLeader)
 	}
+	if isHangUp(unreached.Cause) {
+		return w.leadership.Explain(outcomeUnknownBecause(peertext.LeaderHungUp))
+	}
 	return w.leadership.Explain(errOutcomeUnknown)
+}
+
+// isHangUp reports whether a call has failed because its connection was closed. net/http has several errors for that, and does
+// not export all of them, so this rules out the other causes.
+func isHangUp(err error) bool {
+	if errors.Is(err, context.Canceled) {
+		return false
+	}
+	why := cause.Of(err)
+	return why == "" || why == cause.ConnectionReset
 }
 
 // handleSubmit executes a forwarded write on the leader. It parses and validates the bytes as if a client had sent them.

@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -145,6 +148,36 @@ func TestFailedForwardIsCounted(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A stopping leader closes its connections, which must not look like a leader that hangs. Either may have applied the write.
+func TestFailedForwardNamesClosedConnection(t *testing.T) {
+	for fault, wantHangUp := range map[error]bool{
+		io.EOF:                   true,
+		syscall.ECONNRESET:       true,
+		context.DeadlineExceeded: false,
+		context.Canceled:         false,
+	} {
+		t.Run(fault.Error(), func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				network := newNet()
+				network.onCall = func(_, _, method string, _ []byte) error {
+					if method == calls.MethodSubmit {
+						return fault
+					}
+					return nil
+				}
+				f := startClusterOn(t, 3, network, inMemory, nil)
+				follower := f.server(f.followers(f.waitSettled())[0]).node()
+
+				_, op := newPassport()
+				_, err := follower.Submit(timeoutContext(t), op)
+				if !errors.Is(err, errOutcomeUnknown) || strings.Contains(err.Error(), peertext.LeaderHungUp) != wantHangUp {
+					t.Errorf("got %v, want an unknown outcome that names a closed connection: %t", err, wantHangUp)
+				}
+			})
+		})
+	}
 }
 
 // Without a leader, writes and confirmed reads do not hang: the client is told to come again.

@@ -3,10 +3,12 @@ package cluster
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/registry"
@@ -282,6 +284,25 @@ func TestCloseUnblocksSubmitters(t *testing.T) {
 			t.Error(err)
 		}
 		wg.Wait()
+	})
+}
+
+// A follower passes this error on, and logs a warning unless it names the shutdown.
+func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		w := n.newWrites() // its proposer does not run
+		var closer sync.WaitGroup
+		defer closer.Wait()
+		closer.Go(func() {
+			<-w.proposer.queue
+			_ = n.Close()
+		})
+
+		err := w.Propose(t.Context(), w.leadership.Leading(), state.TickProposal())
+		if !errors.Is(err, errOutcomeUnknown) || !strings.Contains(err.Error(), peertext.ShuttingDown) {
+			t.Errorf("got %v, want an unknown outcome because of the shutdown", err)
+		}
 	})
 }
 

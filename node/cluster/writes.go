@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -247,6 +248,7 @@ func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm,
 	case <-ctx.Done():
 	case <-timeout.C:
 	case <-w.life.Closing():
+		return outcome{err: w.leadership.Explain(outcomeUnknownBecause(peertext.ShuttingDown))}
 	}
 	return outcome{err: w.leadership.Explain(errOutcomeUnknown)}
 }
