@@ -18,7 +18,8 @@ func firstGroups(pattern, text string) []string {
 	return groups
 }
 
-// TestChangelogListsEveryRelease checks that the output of dcann version leads to a row and an entry of the changelog.
+// TestChangelogListsEveryRelease checks that the output of dcann version leads to a row of the changelog, and that the next
+// release has an entry.
 func TestChangelogListsEveryRelease(t *testing.T) {
 	t.Parallel()
 	changelog := e2e.ReadFile(t, "CHANGELOG.md")
@@ -30,14 +31,14 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 		t.Errorf("the table of CHANGELOG.md has the commits %v, want those of scripts/released/commits: %v", listed, released)
 	}
 
-	rows := firstGroups(`(?m)^\| \[([0-9.]+)\]`, changelog)
+	rows := firstGroups(`(?m)^\| ([0-9.]+) \|`, changelog)
 	if len(rows) != len(released)+1 {
 		t.Fatalf("the table of CHANGELOG.md has %d rows, want %d: one for each release, and one for the next", len(rows), len(released)+1)
 	}
 
 	entries := firstGroups(`(?m)^## ([0-9.]+)$`, changelog)
-	if !slices.Equal(entries, rows) {
-		t.Errorf("CHANGELOG.md has the entries %v, want those of its table: %v", entries, rows)
+	if !slices.Equal(entries, rows[:1]) {
+		t.Errorf("CHANGELOG.md has the entries %v, want only that of the next release, %s", entries, rows[0])
 	}
 
 	// pip and npm tell an upgrade from the installed library by these numbers.
@@ -57,7 +58,7 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 // A release may leave sections out, but those that it has must be known ones, in the usual order.
 func TestChangelogSectionsAreInOrder(t *testing.T) {
 	t.Parallel()
-	order := []string{"Security", "Changed", "Added", "Fixed"}
+	order := []string{"Upgrade steps", "Security", "Changed", "Added", "Fixed"}
 
 	for _, entry := range strings.Split(e2e.ReadFile(t, "CHANGELOG.md"), "\n## ")[1:] {
 		number, _, _ := strings.Cut(entry, "\n")
