@@ -46,7 +46,7 @@ var (
 	first      = released.All()[0]
 	digestless = released.All()[releaseIndex("0c226d3")] // the last whose gate has no digests
 	unmarked   = released.All()[releaseIndex("895a4e1")] // the last whose gate does not mark its responses, and whose nodes do not report health
-	last       = released.All()[releaseIndex("df07847")]
+	last       = released.Last()
 )
 
 // forReleases runs test once for each of the releases, at a site of its own.
