@@ -1,9 +1,8 @@
-// Package compat checks that programs written against a release keep working (docs/upgrading.md).
+// Package compat compares this tree with the previous release, the last line of scripts/released/commits.
 //
-// testdata/promised has one list for each kind of promise, with a section for each release: exported Go, JavaScript and Python
-// names, commands and flags, routes, JSON members and metrics. The tests fail if this tree lacks a line. exceptions.txt lists the
-// differences that are allowed, and additions.txt the new names in packages that must not grow by accident.
-// Routes and the names of metrics are checked in the first tier, and the rest in the second.
+// It reads the same interfaces from both: the supported libraries of docs/upgrading.md, the commands and flags in the help, the
+// OpenAPI files, the metrics, and the JSON that the scripts in testdata print. Whatever is gone or has another type must be named
+// in an upgrade step of the changelog's newest release.
 //
-// The flag -store writes the lists of a release, from its source and its program.
+// compat_test.go runs the comparison, and steps_test.go decides whether a step names a removal.
 package compat

@@ -5,14 +5,13 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 )
 
-// This file turns the output of commands and servers into facts (see facts_test.go), which later releases must keep.
+// This file turns the output of commands and servers into items.
 
 // addJSON adds the members of the JSON values at the start of text, with their types. It returns the first value.
-func (f facts) addJSON(subject, text string) (first any) {
+func (s surface) addJSON(owner, text string) (first any) {
 	values := json.NewDecoder(strings.NewReader(text))
 	for {
 		var value any
@@ -22,47 +21,30 @@ func (f facts) addJSON(subject, text string) (first any) {
 		if first == nil {
 			first = value
 		}
-		f.addValue(subject+" ", value)
+		s.addValue(item{owner: owner, what: "JSON"}, value)
 	}
 }
 
-// addValue adds the type of a JSON value, and of everything nested in it.
-func (f facts) addValue(subject string, value any) {
-	what := fmt.Sprintf("%T", value)
+// addValue adds i with the type of its value, and everything nested in the value.
+func (s surface) addValue(i item, value any) {
 	switch value := value.(type) {
 	case nil:
 		return
 	case object:
-		what = "object"
+		i.what += " object"
 		for name, inner := range value {
 			if strings.HasPrefix(name, "did:") { // each run has other identifiers
 				name = "{did}"
 			}
-			f.addValue(subject+"."+name, inner)
+			s.addValue(i.member(name, "JSON"), inner)
 		}
 	case []any:
-		what = "array"
+		i.what += " array"
 		for _, inner := range value {
-			f.addValue(subject+"[]", inner)
+			s.addValue(i, inner)
 		}
+	default:
+		i.what += fmt.Sprintf(" %T", value)
 	}
-	f.add(strings.TrimSpace(subject), what)
-}
-
-var (
-	metricType  = regexp.MustCompile(`(?m)^# TYPE (\S+) (\S+)$`)
-	metricValue = regexp.MustCompile(`(?m)^(\w+)\{(.*)\} `)
-	metricLabel = regexp.MustCompile(`(\w+)="`)
-)
-
-// addMetrics adds the types and the names of the labels of all metrics in text.
-func (f facts) addMetrics(text string) {
-	for _, m := range metricType.FindAllStringSubmatch(text, -1) {
-		f.add(m[1], m[2])
-	}
-	for _, m := range metricValue.FindAllStringSubmatch(text, -1) {
-		for _, label := range metricLabel.FindAllStringSubmatch(m[2], -1) {
-			f.add(m[1], "label "+label[1])
-		}
-	}
+	s[i] = true
 }

@@ -3,13 +3,10 @@
 package compat
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -29,32 +26,13 @@ for name in dcann.__all__:
         method = getattr(value, member, None)
         if inspect.isfunction(method):
             for parameter in inspect.signature(method).parameters.keys() - {"self"}:
-                print(f"{name}.{member}({parameter})")
+                print(f"{name}.{member}.{parameter}")
 `
 
-// TestPythonAPI fails on each public name of a released library that this tree lacks.
-func TestPythonAPI(t *testing.T) {
-	t.Parallel()
-	namesOf := func(r released.Release) facts { return pythonNames(t, releaseTree(t, r)) }
-	if updateGoldenIfAsked(t, "python", namesOf) {
-		return
-	}
-	requireNoneRemoved(t, "python", pythonNames(t, repoRoot))
-}
-
-// pythonNames returns the names that programs may use from the library of the tree at dir.
-func pythonNames(t *testing.T, dir string) facts {
+// pythonNames returns the names that programs may use from the Python library.
+func pythonNames(t *testing.T, v version) surface {
 	t.Helper()
-	f := facts{}
-	library := filepath.Join(dir, "registry", "client", "python")
-	if _, err := os.Stat(library); err != nil {
-		return f // an early release
-	}
-
 	python := exec.Command("/usr/bin/python3", "-B", "-c", listPythonNames)
-	python.Dir = library
-	for name := range strings.FieldsSeq(proc.Output(t, python)) {
-		f.add("dcann."+name, "public")
-	}
-	return f
+	python.Dir = filepath.Join(v.tree, "registry", "client", "python")
+	return namesIn("dcann", proc.Output(t, python), "Python name")
 }

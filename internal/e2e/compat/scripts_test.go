@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"net"
 	"net/http"
@@ -18,7 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -26,8 +26,8 @@ import (
 // stepTimeout is how long one step may take, with all its tries.
 const stepTimeout = 2 * time.Minute
 
-// TestScriptOutputStaysCompatible runs the scripts in testdata with this tree. Every step must succeed, and must show
-// every JSON member and metric that it showed with a release. A script has one step a line:
+// removedFromOutput compares the JSON members and metrics that the scripts in testdata show. Each version runs its own scripts,
+// so a script follows today's command lines. Every step must succeed. A script has one step a line:
 //
 //	dcann ARGUMENTS             run a command with -o json
 //	login ACCOUNT ARGUMENTS     the same, and log in at the address that it prints
@@ -38,41 +38,45 @@ const stepTimeout = 2 * time.Minute
 //	POST URL TYPE BODY          expect status 200
 //	eventually STEP             repeat a step until it succeeds
 //	NAME=MEMBER STEP            keep a member of the step's output as $NAME
-//	without RELEASE             this release skips the steps up to the next empty line
-//	since RELEASE               so do all releases before this one
 //
 // $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at
 // $ADDR_REGISTRY.
-func TestScriptOutputStaysCompatible(t *testing.T) {
-	t.Parallel()
-	if updateGoldenIfAsked(t, "use", func(r released.Release) facts { return runScripts(t, releaseBinary(t, r), r.String()) }) {
-		return
+func removedFromOutput(t *testing.T, before, after version) []item {
+	var was, is surface
+	var running sync.WaitGroup // the scripts mostly wait for proofs
+	running.Go(func() { was = runScripts(t, before) })
+	running.Go(func() { is = runScripts(t, after) })
+	running.Wait()
+
+	if t.Failed() { // a script that ended early has not shown everything
+		t.FailNow()
 	}
-	if now := runScripts(t, currentBinary(t), "now"); !t.Failed() { // a script that ended early has not seen everything
-		requireNoneRemoved(t, "use", now)
-	}
+	return removed(was, is)
 }
 
-// runScripts follows all scripts with the program of a release, and returns what they showed.
-func runScripts(t *testing.T, program, release string) facts {
-	scripts, _ := filepath.Glob("testdata/*.txt")
-	seen := make([]facts, len(scripts))
-	var running sync.WaitGroup // the scripts mostly wait for proofs
-	for i, script := range scripts {
-		text, err := os.ReadFile(script)
-		if err != nil {
-			t.Fatal(err)
-		}
-		seen[i] = facts{}
-		running.Go(func() {
-			t.Run(filepath.Base(script), func(t *testing.T) { newScriptRunner(t, program, seen[i]).run(string(text), release) })
-		})
+// runScripts runs all scripts of a version side by side, and returns what they showed.
+func runScripts(t *testing.T, v version) surface {
+	scripts, _ := fs.Glob(os.DirFS(v.tree), "*/e2e/compat/testdata/*.txt")
+	if len(scripts) == 0 {
+		t.Errorf("%s has no scripts", v.name)
 	}
 
+	seen := make([]surface, len(scripts))
+	var running sync.WaitGroup
+	for i, script := range scripts {
+		seen[i] = surface{}
+		running.Go(func() {
+			t.Run(v.name+"/"+filepath.Base(script), func(t *testing.T) {
+				u := &scriptRunner{t: t, program: v.program, dir: testkit.SocketDir(t), variables: map[string]string{}, seen: seen[i]}
+				u.run(v.read(t, script))
+			})
+		})
+	}
 	running.Wait()
-	all := facts{}
-	for _, f := range seen {
-		maps.Copy(all, f)
+
+	all := surface{}
+	for _, s := range seen {
+		maps.Copy(all, s)
 	}
 	return all
 }
@@ -82,41 +86,17 @@ type scriptRunner struct {
 	t            *testing.T
 	program, dir string
 	variables    map[string]string
-	seen         facts
+	seen         surface
 }
 
-func newScriptRunner(t *testing.T, program string, seen facts) *scriptRunner {
-	dir := testkit.SocketDir(t)
-	return &scriptRunner{t: t, program: program, dir: dir, variables: map[string]string{}, seen: seen}
-}
+var (
+	stepLine    = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
+	ignoredLine = regexp.MustCompile(`^($|#|since |without )`) // the scripts of 0.19.0 mark steps that earlier releases skip
+)
 
-var stepLine = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
-
-// isOlder reports whether release came before the release first. A name that is no release means this tree.
-func (u *scriptRunner) isOlder(release, first string) bool {
-	seen := false
-	for _, r := range released.All() {
-		if r.String() == first {
-			return seen
-		}
-		seen = seen || r.String() == release
-	}
-	u.t.Fatalf("%q is no release", first)
-	return false
-}
-
-// run does the steps of a script that are for this release.
-func (u *scriptRunner) run(script, release string) {
-	skip := false
+func (u *scriptRunner) run(script string) {
 	for i, line := range strings.Split(script, "\n") {
-		first, since := strings.CutPrefix(line, "since ")
-		switch {
-		case line == "":
-			skip = false
-		case !skip:
-			skip = line == "without "+release || since && u.isOlder(release, first)
-		}
-		if skip || since || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
+		if ignoredLine.MatchString(line) {
 			continue
 		}
 
@@ -155,6 +135,7 @@ func (u *scriptRunner) run(script, release string) {
 var (
 	commandName = regexp.MustCompile(`^[a-z-]+( [a-z][a-z-]*\b(?: |$))?`)
 	routeName   = regexp.MustCompile(`^http://[^/]+([^? ]*)`)
+	variableUse = regexp.MustCompile(`\$\w+`)
 )
 
 // step does one step, and returns the first JSON value of its output.
@@ -191,7 +172,8 @@ func (u *scriptRunner) step(ctx context.Context, verb, rest string) (any, error)
 			}
 		}
 		u.seen.addMetrics(text)
-		return u.seen.addJSON(verb+" "+routeName.FindStringSubmatch(rest)[1], text), err
+		route := variableUse.ReplaceAllString(routeName.FindStringSubmatch(rest)[1], "{did}")
+		return u.seen.addJSON(verb+" "+route, text), err
 	}
 	return nil, fmt.Errorf("%q is no step", verb)
 }

@@ -1,0 +1,130 @@
+package compat
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const module = "github.com/dcann/dcann"
+
+// A step is an entry of the changelog's list "Upgrade steps", reduced to what it has in backquotes.
+type step struct {
+	spans []string // each text in backquotes
+	terms []string // the spans, and the commands, flags and names within them
+}
+
+var (
+	heading    = regexp.MustCompile(`(?m)^##+ `)
+	listEntry  = regexp.MustCompile(`(?m)^(?:[-*]|\d+\.) `)
+	backquoted = regexp.MustCompile("`([^`]+)`")
+	term       = regexp.MustCompile(`[\w@/-]+`)
+	subcommand = regexp.MustCompile(`^[a-z][a-z-]*$`)
+)
+
+// section returns the text between a heading and the next one. It is empty if the page has no such heading.
+func section(page, title string) string {
+	_, text, _ := strings.Cut(page, "\n"+title+"\n")
+	return heading.Split(text, 2)[0]
+}
+
+// upgradeSteps returns the steps of the changelog's newest release.
+func upgradeSteps(changelog string) []step {
+	_, newest, _ := strings.Cut(changelog, "\n## ")
+	newest, _, _ = strings.Cut(newest, "\n## ")
+
+	var steps []step
+	for _, entry := range listEntry.Split(section(newest, "### Upgrade steps"), -1)[1:] {
+		var s step
+		for _, m := range backquoted.FindAllStringSubmatch(entry, -1) {
+			s.add(m[1])
+		}
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+func (s *step) add(span string) {
+	span = strings.Join(strings.Fields(span), " ") // it may continue on the next line
+	span = strings.TrimPrefix(span, module+"/")
+	span = strings.TrimPrefix(span, "dcann ")
+	s.spans = append(s.spans, span)
+
+	route, _, _ := strings.Cut(span, "?")
+	s.terms = append(s.terms, span, route)
+
+	// The words of a command count only together: "gate restore" does not name the command "gate".
+	words := strings.Split(span, " ")
+	length := slices.IndexFunc(words, func(word string) bool { return !subcommand.MatchString(word) })
+	if length < 0 {
+		length = len(words)
+	}
+	for n := min(2, length); n <= length; n++ { // an argument may look like a subcommand
+		s.terms = append(s.terms, strings.Join(words[:n], " "))
+	}
+	s.terms = append(s.terms, term.FindAllString(strings.Join(words[length:], " "), -1)...)
+}
+
+// names reports whether the step names i. A command, route, metric or library must be a span of its own. A flag or a member needs
+// its name, and also its owner or its parent.
+func (s step) names(i item) bool {
+	if i.name == "" {
+		return containsAny(s.spans, ownerSpellings(i.owner))
+	}
+	if !slices.Contains(s.terms, i.name) {
+		return false
+	}
+	if i.owner == "dcann" && i.parent == "" { // a global flag, or a top-level name in Python
+		return true
+	}
+
+	context := ownerSpellings(i.owner)
+	if i.parent != "" {
+		context = append(context, i.parent[strings.LastIndex(i.parent, ".")+1:])
+	}
+	return containsAny(s.terms, context)
+}
+
+// ownerSpellings returns the ways to write an owner: a command without "dcann", a route without its method, and a Go package by
+// its last element.
+func ownerSpellings(owner string) []string {
+	if _, rest, ok := strings.Cut(owner, " "); ok {
+		return []string{owner, rest}
+	}
+	if strings.HasPrefix(owner, "@") {
+		return []string{owner}
+	}
+	return []string{owner, path.Base(owner)}
+}
+
+func containsAny(texts, wanted []string) bool {
+	return slices.ContainsFunc(wanted, func(text string) bool { return slices.Contains(texts, text) })
+}
+
+// spelling returns one way in which a step can name i.
+func spelling(i item) string {
+	switch {
+	case i.name == "":
+		return "`" + i.owner + "`"
+	case strings.HasPrefix(i.name, "-"):
+		return "`" + i.owner + " " + i.name + "`"
+	default:
+		return "`" + i.path() + "` of `" + i.owner + "`"
+	}
+}
+
+// unannounced returns a message for each removal that no upgrade step of the changelog names.
+func unannounced(changelog string, removals []item) []string {
+	steps := upgradeSteps(changelog)
+	var messages []string
+	for _, i := range removals {
+		if slices.ContainsFunc(steps, func(s step) bool { return s.names(i) }) {
+			continue
+		}
+		messages = append(messages, fmt.Sprintf("%s (%s) is gone or has changed. Restore it, or write %[1]s in an entry of "+
+			`"### Upgrade steps" under the newest release in CHANGELOG.md, and say what to do instead`, spelling(i), i.what))
+	}
+	return messages
+}

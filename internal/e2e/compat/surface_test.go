@@ -1,0 +1,69 @@
+package compat
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// An item is something that a user's program may rely on.
+type item struct {
+	owner  string // a command, route, metric, variable or library: "dcann gate restore", "GET /v1/events", "registry/wire"
+	parent string // the members that lead to name, with dots between them: "Strand", "record.strands"
+	name   string // a flag, member or exported name. It is empty for the owner itself
+	what   string // its kind or type, so that a change of type counts as a removal
+}
+
+// member returns the item for a member of i.
+func (i item) member(name, what string) item {
+	return item{owner: i.owner, parent: i.path(), name: name, what: what}
+}
+
+// path returns the dotted name of i within its owner.
+func (i item) path() string {
+	if i.parent == "" {
+		return i.name
+	}
+	return i.parent + "." + i.name
+}
+
+// contains reports whether inner is a member of i, at any depth.
+func (i item) contains(inner item) bool {
+	if i.owner != inner.owner || inner.name == "" {
+		return false
+	}
+	return i.name == "" || strings.HasPrefix(inner.parent+".", i.path()+".")
+}
+
+// A surface is the set of items that one release offers.
+type surface map[item]bool
+
+// removed returns the items of before that after lacks, in order. It leaves out the members of an item that is wholly gone,
+// so one upgrade step covers a command with its flags.
+func removed(before, after surface) []item {
+	remaining := surface{}
+	for i := range after {
+		i.what = ""
+		remaining[i] = true
+	}
+
+	var missing, whollyGone []item
+	for i := range before {
+		if after[i] {
+			continue
+		}
+		missing = append(missing, i)
+		i.what = ""
+		if !remaining[i] {
+			whollyGone = append(whollyGone, i)
+		}
+	}
+
+	missing = slices.DeleteFunc(missing, func(i item) bool {
+		return slices.ContainsFunc(whollyGone, func(outer item) bool { return outer.contains(i) })
+	})
+	slices.SortFunc(missing, func(a, b item) int {
+		return cmp.Or(cmp.Compare(a.owner, b.owner), cmp.Compare(a.path(), b.path()), cmp.Compare(a.what, b.what))
+	})
+	return missing
+}
