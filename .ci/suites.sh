@@ -202,7 +202,7 @@ whole_platforms() { suite platforms; }
 whole_macos() { scenes platforms TestMacOS{FirstTier,Demo,DemoTakesWritesAfterSleep}; }
 whole_windows() { scenes platforms TestWindows TestWindowsCheckout; }
 whole_webkit() { scenes platforms TestWebKit; }
-whole_arm64() { scenes platforms TestArm64; }
+whole_arm64() { scenes platforms TestArm64 TestArm64SignatureVectors; }
 
 whole_memory() { suite memory; }
 

@@ -54,6 +54,8 @@ type Node struct {
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
 
+	badSignatures atomic.Uint64 // committed commands whose signature did not verify
+
 	foundingRequests atomic.Int32 // calls of dcann cluster found that are under way
 	markerMissing    atomic.Bool  // the founding marker could not be written
 	hasOldData       atomic.Bool  // a reset has kept data aside, and they are not deleted yet

@@ -77,11 +77,12 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 
 	budgets := n.config.memoryBudgets()
 	s.store, err = stateDir.Open(state.Options{
-		CacheBytes:    budgets.blockCache,
-		MemTableBytes: uint64(budgets.memTable),
-		OpenFiles:     n.descriptors.state(),
-		OnFatal:       n.onStateBroken,
-		Zone:          n.zone.signers(),
+		CacheBytes:     budgets.blockCache,
+		MemTableBytes:  uint64(budgets.memTable),
+		OpenFiles:      n.descriptors.state(),
+		OnFatal:        n.onStateBroken,
+		Zone:           n.zone.signers(),
+		OnBadSignature: n.onBadSignature,
 		OnBackgroundError: func(err error) {
 			n.log.Error("files of the state cannot be read or written, trying again", "error", err)
 		},
@@ -111,6 +112,13 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 
 	n.current.Store(s)
 	return nil
+}
+
+// onBadSignature reports a committed write whose signature does not verify. The leader that proposed it is faulty or dishonest.
+func (n *Node) onBadSignature(bad state.BadSignature) {
+	n.badSignatures.Add(1)
+	n.log.Error("bad signature in a committed entry", "index", bad.Index, "object", bad.What.String(), "rejected", bad.Rejected,
+		"error", bad.Why)
 }
 
 // onStateBroken stops the cluster when the state can no longer be written. Pebble calls it from inside the failed write,

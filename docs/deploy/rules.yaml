@@ -184,6 +184,14 @@ groups:
         annotations:
           summary: "The state of {{ $labels.member }} is not that of the majority."
           runbook: runbook.md#data-that-are-damaged-or-differ
+      - alert: DcannBadSignature
+        expr: |
+          increase(dcann_raft_bad_signatures_total[1h]) > 0
+          or (dcann_raft_bad_signatures_total > 0 unless dcann_raft_bad_signatures_total offset 1h)
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} found a bad signature in a write that a leader had proposed."
+          runbook: runbook.md#a-bad-signature
       - alert: DcannLeaderChanges
         expr: increase(dcann_raft_leader_changes_total[1h]) > 3 or increase(dcann_pauses_total[1h]) > 3
         labels: {severity: ticket}

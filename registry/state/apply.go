@@ -23,14 +23,16 @@ import (
 // Entries at or below the applied index are skipped. Each result of a skipped entry has an error of kind
 // registry.Unavailable, because the store does not keep results.
 //
-// If ApplyBatch returns an error, the node must stop: the entry comes from a newer release (*UnknownVersionError,
-// *UnreadableError), the entry is damaged, or the store cannot be read or written. No part of that entry was applied.
+// If ApplyBatch returns an error, the node must stop: the entry comes from a newer release or is damaged
+// (*UnknownVersionError, *UnreadableError), or the store cannot be read or written. No part of that entry was applied.
 //
 // When the disk is full, ApplyBatch continues in memory. It blocks once the memtables are full too.
 func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	if s.readOnly {
 		return nil, errors.New("cannot apply Raft entries: the state is open for reading only")
 	}
+
+	batches := s.decodeEntries(entries)
 
 	s.applying.Lock()
 	defer s.applying.Unlock()
@@ -41,7 +43,7 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	for i := range entries {
 		e := &entries[i]
 		var err error
-		results[i], err = a.applyEntry(e)
+		results[i], err = a.applyEntry(e, batches[i])
 		if err != nil {
 			a.w.reset()
 			reloadErr := s.load() // discards what the failed entry changed in memory
@@ -72,8 +74,8 @@ type applier struct {
 	now     registry.Millis // registry time of the entry and of all journal entries that it appends
 }
 
-// applyEntry applies one Raft entry and returns the result of each of its commands.
-func (a *applier) applyEntry(e *Entry) ([]Result, error) {
+// applyEntry applies one Raft entry and returns the result of each of its commands. batch comes from decodeEntries.
+func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 	if e.Index <= a.w.applied.Index {
 		return skipped(e)
 	}
@@ -85,8 +87,8 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 		return nil, a.w.setRow(keyConfiguration, &a.pending.configuration)
 	}
 
-	batch, err := a.own.decode(e.Data)
-	if err != nil {
+	if batch == nil {
+		_, err := DecodeBatch(e.Data)
 		return nil, err
 	}
 
@@ -105,6 +107,7 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 	results := make([]Result, len(batch.Commands))
 	for i := range batch.Commands {
 		a.command = i
+		var err error
 		results[i], err = a.applyCommand(&batch.Commands[i])
 		if err != nil {
 			return nil, fmt.Errorf("command %d: %w", i, err)
@@ -149,8 +152,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.level > a.counters.Level {
-		newest := commands[len(commands)-1].command
-		return Result{}, &UnknownVersionError{"command type", uint64(c.Type), uint64(newest)}
+		// A newer release would first have raised the level, and this node would have stopped there.
+		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.Level))
 	}
 
 	outdated, err := a.pinsChanged(c.Pins)
@@ -158,7 +161,16 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 		return Result{Moved: outdated, Err: errMoved}, err
 	}
 
+	bad, err := a.checkSignature(c)
+	if err != nil {
+		return Result{}, err
+	}
+	if bad && a.rejectsBadSignatures() {
+		return Result{BadSignature: true, Err: errDamaged}, nil
+	}
+
 	res, err := spec.apply(a, c)
+	res.BadSignature = bad
 	if err != nil {
 		if registry.KindOf(err) == registry.Internal {
 			return Result{}, err

@@ -39,7 +39,8 @@ type Command struct {
 	Bytes []byte
 	Pins  []Pin
 
-	object registry.Signed // parsed from Bytes; nil unless this node has checked the command
+	object   registry.Signed // parsed from Bytes; nil unless this node has checked the command
+	received *receivedObject // set by ApplyBatch for a signed object that another node has proposed
 }
 
 // Size returns the number of bytes that count towards MaxBatchBytes.
@@ -85,6 +86,9 @@ type Result struct {
 	// history of a passport that arrives from another country, and that other pages remain.
 	Moved bool
 	More  bool
+
+	// BadSignature means that the command's signature does not verify. Below cluster version 8, the command is applied regardless.
+	BadSignature bool
 
 	ID       registry.ID   // the record concerned; empty if there is none
 	Op       registry.OpID // name of the signed object; empty if nothing was signed
@@ -136,21 +140,28 @@ func (e *UnknownVersionError) Error() string {
 	return fmt.Sprintf("%s %d is not known to this release, which knows up to %d: upgrade this node", e.What, e.Got, e.Want)
 }
 
-// UnreadableError reports a committed command that this release cannot parse. The node must stop. A leader proposes
-// only what it can parse itself, so other nodes have applied the command, and rejecting it here would fork the state.
+// UnreadableError reports a committed command that this release cannot parse. The node must stop, because other nodes may
+// have applied the command, and rejecting it here would fork the state.
 type UnreadableError struct {
-	What CommandType
-	Why  string // the parser's message; not wrapped, because its kind would make this look like a rejected command
+	What   CommandType
+	Why    string // the parser's message; not wrapped, because its kind would make this look like a rejected command
+	Intact bool   // the object's signature is valid, so it was not damaged
 }
 
 // Error implements error.
 func (e *UnreadableError) Error() string {
-	return fmt.Sprintf("the registry has accepted an object (%s) that this release cannot read: %s; "+
-		"nodes of a newer release have applied it, and this one stops, for without it its state would differ from theirs: "+
-		"upgrade this node to their release", e.What, e.Why)
+	if e.Intact {
+		return fmt.Sprintf("the registry has accepted a validly signed object (%s) that this release cannot read: %s; "+
+			"if the other nodes run a newer release, upgrade this node to their release", e.What, e.Why)
+	}
+	return fmt.Sprintf("the Raft entry is damaged, and its object (%s) cannot be read: %s; if a majority still runs, reset this node "+
+		"and let it rejoin; otherwise run dcann cluster recover on a node that has not stopped, or restore a backup", e.What, e.Why)
 }
 
-func (c *Command) unreadable(why error) error { return &UnreadableError{c.Type, why.Error()} }
+func (c *Command) unreadable(why error) error {
+	intact := c.received != nil && c.received.signature == nil
+	return &UnreadableError{What: c.Type, Why: why.Error(), Intact: intact}
+}
 
 // DecodeBatch decodes the output of Encode. It checks sizes before it allocates memory for them. The error either
 // wraps an *UnknownVersionError or says how the entry is damaged. In both cases the node must stop.
@@ -166,7 +177,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 
 	var body batchBody
 	if err := modes.dec.Unmarshal(data[1:], &body); err != nil {
-		return nil, fmt.Errorf("decode batch: %w", err)
+		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: %w", err)
 	}
 	if len(body.Seed) != 32 {
 		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: the seed has %d bytes: expected 32", len(body.Seed))

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
@@ -22,13 +23,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// createGenerator makes create operations of the usual form: one strand, in a record padded to 8 digests. It does
-// not sign them, since Apply relies on the proposer's check of signatures. Their entropy is that of real
-// operations.
+// createGenerator makes create operations of the usual form: one strand, in a record padded to 8 digests. Their
+// entropy is that of real operations.
 type createGenerator struct {
 	rng       *rand.ChaCha8
 	providers []registry.ID
 	iat       int64
+	signed    bool // otherwise the signatures are random, so only their proposer applies the operations
 }
 
 func (g *createGenerator) bytes(n int) []byte {
@@ -52,6 +53,14 @@ func (g *createGenerator) key() string {
 func (g *createGenerator) create() []byte {
 	b64 := base64.RawURLEncoding.EncodeToString
 	signer := g.key()
+	sign := func([]byte) []byte { return g.bytes(64) }
+	if g.signed {
+		private := ed25519.NewKeyFromSeed(g.bytes(ed25519.SeedSize))
+		public, _ := jws.NewPublicKey(private.Public()) // a generated key is valid
+		signer = public.String()
+		sign = func(input []byte) []byte { return ed25519.Sign(private, input) }
+	}
+
 	n := binary.LittleEndian.Uint64(g.bytes(8))
 	plain := fmt.Sprintf(`["%s",{"id":"purchases","provider":"%s","path":"s/%08x","visibility":"public","class":["%s"],"tags":["frequent-flyer"]}]`,
 		b64(g.bytes(16)), g.providers[n%uint64(len(g.providers))], uint32(n>>8), purchases)
@@ -74,7 +83,8 @@ func (g *createGenerator) create() []byte {
 		testCountry, g.iat, signer, g.key(), g.key(), g.key(), strings.Join(ds, ","))
 
 	header := `{"alg":"Ed25519","kid":"` + signer + `","typ":"dcann-op+sd-jwt"}`
-	return []byte(jws.FromParts([]byte(header), []byte(payload), g.bytes(64)).Compact() + "~" + text + "~")
+	signature := sign(jws.FromParts([]byte(header), []byte(payload), nil).SigningInput())
+	return []byte(jws.FromParts([]byte(header), []byte(payload), signature).Compact() + "~" + text + "~")
 }
 
 // fill creates 50 providers and n synthetic passports, in batches of 256. It returns every step-th identifier.
@@ -165,9 +175,10 @@ func BenchmarkApplySealedCreates(b *testing.B) {
 	}
 }
 
-// benchCreates applies b.N creates, 256 an entry and 4 entries a call.
+// benchCreates applies b.N creates as a follower does, 256 an entry and 4 entries a call.
 func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
-	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()}}
+	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()},
+		signed: true}
 	const size, perCall = 256, 4
 	var entries []Entry
 	for i := range (b.N + size - 1) / size {

@@ -23,6 +23,7 @@ type commandSpec struct {
 
 	typ      string // the typ header of the object's JWS
 	parse    func([]byte) (registry.Signed, error)
+	replay   func([]byte) (registry.Signed, error) // for a committed object; if it is set, ApplyBatch verifies the signature
 	validate func(inputs, registry.Signed) (outcome, error)
 
 	// space is the first byte of the database keys of statements of this type. A key is space ‖ ref ‖ … ‖ count

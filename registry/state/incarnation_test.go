@@ -129,8 +129,8 @@ func TestIncarnationNeedsLevel2(t *testing.T) {
 	must(t, err)
 
 	_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
-	if _, ok := errors.AsType[*UnknownVersionError](err); !ok {
-		t.Errorf("got %v, want an *UnknownVersionError", err)
+	if _, ok := errors.AsType[*UnreadableError](err); !ok {
+		t.Errorf("got %v, want an *UnreadableError", err)
 	}
 }
 

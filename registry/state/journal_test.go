@@ -117,6 +117,7 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 		rng:       rand.NewChaCha8([32]byte{9}),
 		iat:       fx.now.Unix(),
 		providers: []registry.ID{fx.createProvider("Vault").id},
+		signed:    true,
 	}
 
 	began := fx.store.LastTime()

@@ -15,7 +15,7 @@ import (
 // the highest level that all its nodes support. DESIGN.md in this directory explains how to add a level.
 const (
 	firstLevel = 1
-	MaxLevel   = 7 // the newest level that this release knows
+	MaxLevel   = 8 // the newest level that this release knows
 
 	// LogLevel adds the Merkle log over the journal (the change feed). Policies get journal entries. So do seals, which
 	// record the root of the Merkle map. Checkpoints, the signed roots of the log, are published.
@@ -31,6 +31,9 @@ const (
 	// localhost addresses in test countries. It also changes two rules. Undone operations no longer count against
 	// quotas. A passport that moves here brings along a provider's statement even if the signing key has been retired.
 	grantsLevel = 7
+
+	// signaturesLevel makes every node reject a committed command whose signature does not verify.
+	signaturesLevel = 8
 )
 
 // CommandType says what a command does.
@@ -89,7 +92,8 @@ var commands = []commandSpec{
 		registry.ParseArrival, checkArrival, (*applier).applyArrivalPage),
 	bundleCommand(commandSpec{command: DepartureCommand, name: "proof of arrival", level: federationLevel},
 		registry.ParseArrival, checkDeparture, (*applier).applyDeparture),
-	{command: SuccessionCommand, name: "policy of another operator", level: federationLevel, apply: (*applier).applySuccession},
+	{command: SuccessionCommand, name: "policy of another operator", level: federationLevel, apply: (*applier).applySuccession,
+		replay: asSigned(registry.ParseSignedPolicy)},
 }
 
 // addition is a field or value that signed objects may contain only from a certain level on. An older release cannot

@@ -23,7 +23,7 @@ import (
 // Other nodes have applied it, so a node that merely refused it would silently go on with another state.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
-	fx := newFixture(t)
+	fx := fixtureBelowSignaturesLevel(t) // a higher level rejects the commands that lack a valid signature
 	person := fx.createPassport()
 
 	sign := func(typ, payload string) string {
@@ -71,6 +71,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 		},
 		{"a level of another length", Command{Type: LevelCommand, Bytes: []byte{1}}, "expected 4"},
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
+		{"an unknown type", Command{Type: 77}, "has no such command"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
 	}
 
@@ -86,10 +87,13 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 			continue
 		}
 
-		for _, part := range []string{fmt.Sprintf("apply entry %d: command 1: ", fx.index+1), tt.wantText, "upgrade this node"} {
+		for _, part := range []string{fmt.Sprintf("apply entry %d: command 1: ", fx.index+1), tt.wantText} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("%s: got %v, want it to say %q", tt.name, err, part)
 			}
+		}
+		if newer := strings.Contains(tt.name, "newer release"); strings.Contains(err.Error(), "upgrade") != newer {
+			t.Errorf("%s: got %v, want the advice to upgrade: %t", tt.name, err, newer)
 		}
 	}
 

@@ -55,6 +55,10 @@ type Options struct {
 	// error in any case. It is called from any goroutine, and must neither block nor call the Store.
 	OnBackgroundError func(error)
 
+	// OnBadSignature is called by ApplyBatch for each command whose signature does not verify. It may be nil, and must neither
+	// block nor call the Store.
+	OnBadSignature func(BadSignature)
+
 	// OnFatal is called when Pebble cannot continue, for example because it cannot write its manifest. It must end
 	// the process. The data on disk remains consistent. If OnFatal is nil, the store panics.
 	OnFatal func(error)
@@ -81,6 +85,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.OnBackgroundError == nil {
 		o.OnBackgroundError = func(error) {}
+	}
+	if o.OnBadSignature == nil {
+		o.OnBadSignature = func(BadSignature) {}
 	}
 	if o.OnFatal == nil {
 		o.OnFatal = func(err error) { panic(err) }

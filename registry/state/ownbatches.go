@@ -1,13 +1,16 @@
 package state
 
-import "sync"
+import (
+	"hash/crc32"
+	"sync"
+)
 
 // maxOwnBatches is the capacity of ownBatches. By default, a leader has at most 20 Raft entries in flight. A batch that was
 // evicted is decoded again.
 const maxOwnBatches = 32
 
 // ownBatches caches the batches that this node has proposed and not yet applied. Their commands are parsed already,
-// so the leader can apply its own Raft entries without decoding them. Followers always decode.
+// so the leader can apply its own Raft entries without decoding and verifying them. Followers always do both.
 type ownBatches struct {
 	mu     sync.Mutex
 	newest [maxOwnBatches]ownBatch // a ring buffer
@@ -17,6 +20,7 @@ type ownBatches struct {
 // ownBatch is a batch and its encoding.
 type ownBatch struct {
 	data  []byte
+	sum   uint32 // of data when it was encoded
 	batch *Batch
 }
 
@@ -28,34 +32,32 @@ func (s *Store) Encode(b *Batch) ([]byte, error) {
 		return nil, err
 	}
 
+	sum := crc32.ChecksumIEEE(data)
+
 	s.own.mu.Lock()
 	defer s.own.mu.Unlock()
-	s.own.newest[s.own.next] = ownBatch{data, b}
+	s.own.newest[s.own.next] = ownBatch{data, sum, b}
 	s.own.next = (s.own.next + 1) % maxOwnBatches
 	return data, nil
 }
 
-// decode returns the batch that data encodes, from the cache if possible.
-func (o *ownBatches) decode(data []byte) (*Batch, error) {
-	if b := o.take(data); b != nil {
-		return b, nil
-	}
-	return DecodeBatch(data)
+// take removes and returns the cached batch for data, or returns nil. intact is false if the bytes have changed since they were
+// encoded, as in faulty memory. The other nodes then apply something else than the batch.
+func (o *ownBatches) take(data []byte) (b *Batch, intact bool) {
+	own := o.remove(data)
+	return own.batch, own.batch != nil && own.sum == crc32.ChecksumIEEE(data)
 }
 
-// take removes and returns the cached batch for data, or returns nil. It compares the address of data and not its
-// content, so it cannot confuse two batches. A copy of the data is a cache miss.
-func (o *ownBatches) take(data []byte) *Batch {
+// remove compares the address of data and not its content, so it cannot confuse two batches. A copy of the data is a cache miss.
+func (o *ownBatches) remove(data []byte) ownBatch {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	for i := range o.newest {
-		own := &o.newest[i]
+	for i, own := range o.newest {
 		if len(own.data) > 0 && len(own.data) == len(data) && &own.data[0] == &data[0] {
-			b := own.batch
-			*own = ownBatch{}
-			return b
+			o.newest[i] = ownBatch{}
+			return own
 		}
 	}
-	return nil
+	return ownBatch{}
 }

@@ -23,13 +23,13 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 
 	b, data := encode(1)
 	_, other := encode(2)
-	if s.own.take(bytes.Clone(data)) != nil || s.own.take(data[:len(data)-1]) != nil {
+	if s.own.remove(bytes.Clone(data)).batch != nil || s.own.remove(data[:len(data)-1]).batch != nil {
 		t.Error("take returned a batch for a copy or a prefix of its bytes, want nil")
 	}
-	if got := s.own.take(data); got != b {
+	if got, intact := s.own.take(data); got != b || !intact {
 		t.Errorf("first take = %p, want the encoded batch %p", got, b)
 	}
-	if got := s.own.take(data); got != nil {
+	if got, _ := s.own.take(data); got != nil {
 		t.Errorf("second take = %v, want nil", got)
 	}
 
@@ -38,11 +38,11 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 		encode(3)
 	}
 
-	if s.own.take(other) != nil {
+	if s.own.remove(other).batch != nil {
 		t.Errorf("a batch is still cached after %d newer ones", maxOwnBatches)
 	}
-	if b, err := s.own.decode(other); err != nil || b.Time != 2 {
-		t.Errorf("decode of an evicted batch = %v, %v, want the batch with time 2", b, err)
+	if b := s.decodeEntries([]Entry{{Index: 1, Data: other}})[0]; b == nil || b.Time != 2 {
+		t.Errorf("decode of an evicted batch = %v, want the batch with time 2", b)
 	}
 }
 

@@ -149,15 +149,13 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	good, err := (&Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}}}).Encode()
 	must(t, err)
 
-	// Entries of a newer release: an unknown encoding, command type and level.
+	// Entries of a newer release: an unknown encoding and level.
 	newer := append([]byte{2}, good[1:]...)
-	command, err := (&Batch{Time: fx.now, Commands: []Command{{Type: 77}}}).Encode()
-	must(t, err)
 	level, err := (&Batch{Time: fx.now, Commands: []Command{{Type: LevelCommand, Bytes: levelBytes(MaxLevel + 1)}}}).Encode()
 	must(t, err)
 
 	before := dump(t, fx.store)
-	for name, data := range map[string][]byte{"version": newer, "command": command, "level": level} {
+	for name, data := range map[string][]byte{"version": newer, "level": level} {
 		_, err := fx.store.ApplyBatch([]Entry{
 			{Index: fx.index + 1, Term: 1, Data: good},
 			{Index: fx.index + 2, Term: 1, Data: data},

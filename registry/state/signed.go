@@ -17,14 +17,8 @@ import (
 // on the state. validate runs all other checks.
 func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byte) (T, error),
 	validate func(inputs, T) (outcome, error)) commandSpec {
-	spec.parse = func(raw []byte) (registry.Signed, error) {
-		o, err := parse(raw)
-		if err != nil {
-			return nil, err // returning o would put a nil pointer into a non-nil interface
-		}
-		return o, nil
-	}
-
+	spec.parse = asSigned(parse)
+	spec.replay = asSigned(replay)
 	spec.validate = func(in inputs, o registry.Signed) (outcome, error) { return validate(in, o.(T)) }
 
 	spec.apply = func(a *applier, c *Command) (Result, error) {
@@ -32,27 +26,45 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 			return Result{}, noPolicy()
 		}
 
-		o, parsed := c.object.(T) // parsed only on the node that proposed the command
-		var err error
-		if !parsed {
-			o, err = replay(c.Bytes)
-		}
+		object, err := c.parsed(spec.replay)
 		if err == nil {
-			err = checkPinned(o, c)
+			err = checkPinned(object, c)
 		}
 		if err != nil {
 			return Result{}, c.unreadable(err)
 		}
 
 		in := a.inputs()
-		in.issuer, err = loadIssuer(in, o)
+		in.issuer, err = loadIssuer(in, object)
 		if err != nil {
 			return Result{}, err
 		}
-		out, err := validate(in, o)
+		out, err := validate(in, object.(T))
 		return a.applyOutcome(out, err)
 	}
 	return spec
+}
+
+// parsed returns the command's signed object. It calls replay only if neither Store.Check nor decodeEntries has parsed it.
+func (c *Command) parsed(replay func([]byte) (registry.Signed, error)) (registry.Signed, error) {
+	switch {
+	case c.received != nil:
+		return c.received.object, c.received.parseErr
+	case c.object != nil:
+		return c.object, nil
+	}
+	return replay(c.Bytes)
+}
+
+// asSigned converts the result of a parser to the interface.
+func asSigned[T registry.Signed](parse func([]byte) (T, error)) func([]byte) (registry.Signed, error) {
+	return func(raw []byte) (registry.Signed, error) {
+		o, err := parse(raw)
+		if err != nil {
+			return nil, err // returning o would put a nil pointer into a non-nil interface
+		}
+		return o, nil
+	}
 }
 
 // inputs is everything that validation depends on. On the leader, reader reads the committed rows. In ApplyBatch it
@@ -69,8 +81,8 @@ type inputs struct {
 	issuer *record
 
 	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when
-	// proposing. So does the check of the signature with the issuer's key. The leader then pins the issuer's record:
-	// the command names the record's version, and is rejected if that has changed when the command is applied.
+	// proposing. So does validation's check of the signature with the issuer's key; ApplyBatch has its own (signatures.go).
+	// The leader pins the issuer's record: the command is rejected if the record has changed when the command is applied.
 	proposing bool
 	zone      Zone   // the keys of other countries' registries; set only when proposing
 	epoch     uint64 // changes with each restore from a backup (see Incarnation); set only when proposing

@@ -32,6 +32,8 @@ type Store struct {
 	foreign  ForeignProviders
 	rootZone Zone
 
+	onBadSignature func(BadSignature)
+
 	db       *pebble.DB
 	fs       vfs.FS
 	dir      string
@@ -108,6 +110,8 @@ func Open(dir string, o Options) (*Store, error) {
 		orgs:     newOrganisationCache(),
 		chunk:    logChunk,
 		scrub:    scrub,
+
+		onBadSignature: o.OnBadSignature,
 	}
 	s.notifier.notify(true, true, true) // creates the channels
 

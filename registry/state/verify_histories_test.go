@@ -16,12 +16,7 @@ func (fx *fixture) logBadSignature(o registry.Signed) wire.Time {
 	must(fx.t, err)
 
 	text := bytes.Clone(o.Bytes())
-	first := bytes.LastIndexByte(text, '.') + 1
-	if text[first] == 'A' {
-		text[first] = 'B'
-	} else {
-		text[first] = 'A'
-	}
+	spoilSignature(text)
 	must(fx.t, fx.propose(Command{Type: p.Command().Type, Bytes: text, Pins: p.Command().Pins})[0].Err)
 	return wire.Time(fx.now)
 }

@@ -5,8 +5,11 @@ package platforms
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/e2e"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/wire"
@@ -45,6 +48,17 @@ func TestArm64(t *testing.T) {
 	proc.Start(t, amd.command("serve --config D/n3/node.yaml"))
 	writeUnderLeader(amd, "n2")
 	amd.expect(0, "--registry $n2 --wallet later --trust D/trust.txt resolve $alice", "proved")
+}
+
+// TestArm64SignatureVectors runs the state's vectors under qemu, because each architecture has its own code for the curves.
+func TestArm64SignatureVectors(t *testing.T) {
+	tests := filepath.Join(t.TempDir(), "state.test")
+	proc.Output(t, e2e.Command("", []string{"GOARCH=arm64", "CGO_ENABLED=0"}, "go", "test", "-c", "-o", tests, "./registry/state"))
+
+	run := e2e.Command("registry/state", nil, testkit.Tool(t, "qemu-aarch64"), tests, "-test.v", "-test.run", "^TestSignatureVectors$")
+	if out := proc.Output(t, run); !strings.Contains(out, "--- PASS: TestSignatureVectors") {
+		t.Errorf("the vectors did not run:\n%s", out)
+	}
 }
 
 // writeUnderLeader creates passports while a given node leads, and then compares the whole state of all nodes.

@@ -151,7 +151,7 @@ func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Siz
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	batch := state.Batch{Time: w.time, Commands: commands}
 	_, _ = rand.Read(batch.Seed[:]) // never fails
-	data, err := batch.Encode()
+	data, err := w.state.Encode(&batch) // as its proposer, the store does not verify the signatures
 	if err != nil {
 		return nil, err
 	}

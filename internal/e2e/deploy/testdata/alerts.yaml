@@ -91,6 +91,10 @@ DcannMemberUnhealthy:
   quiet: ['dcann_member_healthy{member="c"} 1 0x4', 'dcann_member_healthy{member="c"} 0x5 & dcann_left_behind 1x5']
 DcannVoterLost: {at: 16, fires: [dcann_raft_voters 5 4x15], quiet: [dcann_raft_voters 3 4x15, dcann_raft_voters 3 2x5 3x9]}
 DcannStateDiffers: {at: 1, fires: [dcann_member_state_differs 0 1], quiet: [dcann_member_state_differs 0 0]}
+DcannBadSignature:
+  at: 70
+  fires: [dcann_raft_bad_signatures_total 0x68 1 1, dcann_raft_bad_signatures_total _x68 1 1 1]
+  quiet: [dcann_raft_bad_signatures_total 0x70, dcann_raft_bad_signatures_total 0 1x69]
 DcannLeaderChanges:
   at: 5
   fires: [dcann_raft_leader_changes_total 0+1x5, dcann_pauses_total 0+1x5]

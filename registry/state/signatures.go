@@ -1,0 +1,211 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// This file verifies the signatures in the Raft entries that this node did not propose.
+//
+// From signaturesLevel on, the result decides what ApplyBatch writes, so all nodes must reach the same one. It depends only on the
+// command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
+
+// receivedObject is the signed object of a command that this node has decoded.
+type receivedObject struct {
+	object   registry.Signed // nil if parseErr is set
+	parseErr error
+
+	message jws.Message // zero if formErr is set
+	formErr error       // the bytes are not a JWS with the disclosures that it lists
+
+	key       jws.Multikey // with which the signature was verified
+	signature error        // the result
+}
+
+// decodeEntries returns the batch of each entry that has one and is not applied yet. It parses and verifies their commands on all
+// cores. The batch of a damaged entry is nil.
+func (s *Store) decodeEntries(entries []Entry) []*Batch {
+	applied, _ := s.Applied()
+	batches := make([]*Batch, len(entries))
+	changed := make([]*Batch, len(entries)) // own batches whose bytes have changed since they were encoded
+	var unchecked []*Command
+	for i, e := range entries {
+		if e.Configuration || e.Index <= applied {
+			continue
+		}
+
+		own, intact := s.own.take(e.Data)
+		if intact {
+			batches[i] = own
+			continue
+		}
+		changed[i] = own
+
+		batch, err := DecodeBatch(e.Data)
+		if err != nil {
+			continue // applyEntry reports the error
+		}
+		batches[i] = batch
+		for j := range batch.Commands {
+			c := &batch.Commands[j]
+			if spec := specOf(c.Type); spec != nil && spec.replay != nil {
+				unchecked = append(unchecked, c)
+			}
+		}
+	}
+	s.receiveAll(unchecked)
+
+	// A damaged entry can stop all other nodes. This node then applies what it proposed, so that a recovery has a survivor.
+	for i, own := range changed {
+		if own != nil && s.stopsNodes(batches[i]) {
+			batches[i] = own
+		}
+	}
+	return batches
+}
+
+// stopsNodes reports whether damage keeps nodes from applying a decoded batch, which may be nil.
+func (s *Store) stopsNodes(b *Batch) bool {
+	if b == nil {
+		return true
+	}
+	unparsed := func(c Command) bool { return c.received != nil && c.received.parseErr != nil }
+	return s.Level() < signaturesLevel && slices.ContainsFunc(b.Commands, unparsed)
+}
+
+// receiveAll sets the field received of each command.
+func (s *Store) receiveAll(commands []*Command) {
+	var next atomic.Int64
+	work := func() {
+		for i := next.Add(1); i <= int64(len(commands)); i = next.Add(1) {
+			c := commands[i-1]
+			c.received = receive(committed{s.db}, c)
+		}
+	}
+
+	var workers sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), len(commands)) - 1 {
+		workers.Go(work)
+	}
+	work()
+	workers.Wait()
+}
+
+// receive parses the object of a command, and verifies it with the key that r shows. Earlier commands may still change that key, so
+// checkSignature looks it up again.
+func receive(r reader, c *Command) *receivedObject {
+	o := new(receivedObject)
+	o.object, o.parseErr = specOf(c.Type).replay(c.Bytes)
+	if o.parseErr == nil {
+		o.message = o.object.Message()
+	} else {
+		o.message, o.formErr = parseEnvelope(c.Bytes)
+	}
+
+	key, _ := signingKey(r, c, o.message) // checkSignature reports a failure of the store
+	o.verify(key)
+	return o
+}
+
+// parseEnvelope returns the JWS of an object without interpreting its payload. Disclosures are signed through their digests.
+func parseEnvelope(raw []byte) (jws.Message, error) {
+	parts := bytes.Split(bytes.TrimSuffix(raw, []byte("~")), []byte("~"))
+	message, err := jws.Parse(parts[0], registry.MaxOperation)
+	if err != nil {
+		return jws.Message{}, err
+	}
+
+	isOperation := message.Header().Typ == registry.TypOperation
+	if isOperation != bytes.HasSuffix(raw, []byte("~")) {
+		return jws.Message{}, registry.Errorf(registry.Invalid, "expected ~ at the end of an operation, and of nothing else")
+	}
+	for _, disclosure := range parts[1:] {
+		digest := registry.DigestOf(sha256.Sum256(disclosure))
+		if !bytes.Contains(message.Payload(), []byte(digest)) {
+			return jws.Message{}, registry.Errorf(registry.Invalid, "the signed payload lacks the digest of a disclosure")
+		}
+	}
+	return message, nil
+}
+
+// signingKey returns the key that the header's kid names: either kid itself, or a key of the record that c pins. It returns "" if
+// there is no such key.
+func signingKey(r reader, c *Command, message jws.Message) (jws.Multikey, error) {
+	kid := message.Header().Kid
+	did, keyID, listed := strings.Cut(kid, "#")
+	if !listed {
+		return jws.Multikey(kid), nil
+	}
+	if len(c.Pins) != 1 || c.Pins[0].ID != registry.ID(did) {
+		return "", nil
+	}
+
+	issuer, err := loadRecord(r, c.Pins[0].ID)
+	if err != nil || issuer == nil {
+		return "", err
+	}
+	for _, key := range issuer.Keys {
+		if key.ID == keyID {
+			return key.Key, nil
+		}
+	}
+	return "", nil
+}
+
+func (o *receivedObject) verify(key jws.Multikey) {
+	o.key = key
+	if o.formErr != nil {
+		o.signature = o.formErr
+		return
+	}
+
+	public, err := jws.ParseMultikey(string(key))
+	if err == nil {
+		err = o.message.Verify(public)
+	}
+	o.signature = err
+}
+
+// checkSignature reports whether the current command has a bad signature. The caller has checked the command's pins.
+func (a *applier) checkSignature(c *Command) (bad bool, err error) {
+	o := c.received
+	if o == nil { // this node has proposed the command, or it carries no signed object
+		return false, nil
+	}
+
+	key, err := signingKey(a.w, c, o.message)
+	if err != nil {
+		return false, err
+	}
+	if key != o.key {
+		o.verify(key)
+	}
+
+	if o.signature != nil {
+		a.onBadSignature(BadSignature{Index: a.w.applied.Index, What: c.Type, Why: o.signature, Rejected: a.rejectsBadSignatures()})
+	}
+	return o.signature != nil, nil
+}
+
+func (a *applier) rejectsBadSignatures() bool { return a.counters.Level >= signaturesLevel }
+
+// BadSignature describes a committed command whose signature does not verify.
+type BadSignature struct {
+	Index    uint64 // of the Raft entry
+	What     CommandType
+	Why      error
+	Rejected bool // false below cluster version 8, where the signature makes no difference
+}
+
+// errDamaged is the result of a command with a bad signature. The leader verified the client's signature before it proposed the
+// command, so the fault is not the client's.
+var errDamaged = registry.Errorf(registry.Unavailable, "the request was not applied, "+
+	"because it was damaged inside the registry: send the request again")
