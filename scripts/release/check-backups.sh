@@ -146,24 +146,6 @@ undo_settings() {
   for file in /etc/dcann/*.saved; do mv "$file" "${file%.saved}"; done
 }
 
-# check_earlier_settings runs the services as release 0.14.0 set them up: with flags in backup.env, and no backup settings.
-check_earlier_settings() {
-  local file own=/var/backups/dcann-connector/own
-  echo '-- backup.env alone'
-  edit_settings /^backup-/d
-  install -d -o dcann-connector $own
-  mv /etc/dcann/backup.env{,.saved}
-  printf '%s\n' "OPTIONS=\"--keep 14 --recipient $(age-keygen -y /root/backup-key.txt)\"" GATE_OPTIONS=--without-files \
-    "CONNECTOR_OPTIONS=\"--dir $own\"" >/etc/dcann/backup.env
-
-  run_all_backups
-  for file in "$(newest_backup dcann)" /var/backups/dcann-gate/*-without-files-*.backup.age "$own"/*.backup.age; do
-    [ "$file" -nt /etc/dcann/backup.env ]
-    dcann backup show --identity /root/backup-key.txt "$file" >/run/printed 2>&1
-  done
-  undo_settings
-}
-
 # check_other_directory shows that the sandbox refuses another directory, until the drop-ins of docs/reference/units.md allow it.
 check_other_directory() {
   edit_settings 's,/var/backups/dcann$,/srv/backups,'

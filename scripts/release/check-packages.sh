@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Types the commands of docs/installing.md and docs/reference/units.md for the deb or the rpm under a real systemd. check.sh runs it
-# in a machine of machine.sh, whose /root has the releases earlier, first and later, and the docs.
+# in a machine of machine.sh, whose /root has the docs and three releases: earlier (the previous one), first (this commit) and later.
 #
 #   check-packages.sh new|upgraded|rebooted deb|rpm
 set -Eeuo pipefail
@@ -91,7 +91,7 @@ check_kill() {
   all_work
 }
 
-# start_servers GATE-USER registers a passport and a provider, and starts a gate, a wallet's host and a resolver. The
+# start_servers registers a passport and a provider, and starts a gate, a wallet's host and a resolver. The
 # resolver has a printed unit.
 start_servers() {
   local name provider shared=$'trust: trust.txt\nregistry: http://127.0.0.1:7400'
@@ -104,7 +104,7 @@ start_servers() {
     'monitor: 127.0.0.1:7431' 'refresh: 1s' 'min-free: 32MiB' >/etc/dcann/gate.yaml
   printf '%s\n' "$shared" 'data: /var/lib/dcann-wallet' 'listen: 127.0.0.1:7440' >/etc/dcann/wallet.yaml
   printf '%s\n' "$shared" "data: $resolver_data" 'listen: 127.0.0.1:7420' >/etc/dcann/resolver.yaml
-  chown "$1" /etc/dcann/gate-sign.pem
+  chown dcann-gate /etc/dcann/gate-sign.pem
   dcann resolver systemd-unit --config /etc/dcann/resolver.yaml >/etc/systemd/system/dcann-resolver.service
   sed -n 's/^#   \(install .*\)/\1/p' /etc/systemd/system/dcann-resolver.service | sh
   systemctl enable --now dcann-gate dcann-wallet dcann-resolver
@@ -178,7 +178,6 @@ check_backups() {
 
   check_rehearsals # before the restores, after which a gate needs its former journal for an hour
   check_restores
-  check_earlier_settings
   check_other_directory
   check_bucket
   systemctl start dcann{,-gate,-connector}-backup.timer dcann-{changes,gate-journal}.timer
@@ -213,15 +212,15 @@ check_restores() {
   all_work
 }
 
-# check_shared_backups GATE-USER makes backups without any settings. No server with the shared user can read them.
-check_shared_backups() {
+# check_default_backups makes backups without any settings. No other server can read them.
+check_default_backups() {
   local file
   timers_are disabled inactive
   back_up dcann
   systemctl start dcann-changes.service
   back_up dcann-gate
   systemctl start dcann-gate-journal.service
-  expect "$(stat -c %U /var/backups/dcann/* | sort -u) $(stat -c %U /var/backups/dcann-gate/* | sort -u)" "dcann $1"
+  expect "$(stat -c %U /var/backups/dcann/* | sort -u) $(stat -c %U /var/backups/dcann-gate/* | sort -u)" 'dcann dcann-gate'
 
   for file in /var/backups/dcann{,-gate}/*; do
     [[ $file = *journal* ]] || dcann backup show "$file" >/run/printed 2>&1
@@ -233,7 +232,7 @@ check_removal() {
   if [ "$format" = deb ]; then block Remove; else block Remove 2; fi
   expect "$(systemctl list-units --no-legend --state active 'dcann*')" ''
   rm /etc/systemd/system/dcann-resolver.service
-  expect "$(find /usr/bin /usr/share/doc /usr/lib/systemd /etc/systemd /run/systemd/generator -name 'dcann*')" ''
+  expect "$(find /usr/bin /usr/share/doc /usr/lib/systemd /etc/systemd -name 'dcann*')" ''
   ls /etc/dcann/checkpoint-key.pem /var/lib/dcann/* /var/lib/dcann-gate/* /var/backups/dcann/* >/dev/null
 }
 
@@ -257,7 +256,7 @@ new() {
   check_unit
   systemctl reload dcann
   block Users
-  start_servers dcann-gate
+  start_servers
   all_work
   check_isolated
   check_backups
@@ -271,48 +270,51 @@ new() {
   check_removal
 }
 
-# The witness's key has a name of the operator's choice, and only a file that witness.env names has that name.
+# check_shared_user gives the gate's files to the node's user, as packages before 0.8.0 left them. The package must refuse until
+# the operator has taken the manual's steps.
+check_shared_user() {
+  echo '-- a shared user'
+  systemctl stop dcann-gate
+  chown -R dcann: /var/{lib,backups}/dcann-gate /etc/dcann/gate-sign.pem
+  printf '%s\n' dcann-gate dcann >/etc/dcann/shared-user
+
+  if [ "$format" = deb ]; then
+    expect "$(dpkg -i first/dcann_*.deb >/run/printed 2>&1 || echo refused)" refused
+  else
+    expect "$(rpm --upgrade first/dcann_*.rpm >/run/printed 2>&1 || echo refused)" refused
+  fi
+  grep -q 'for server in dcann-gate; do' /run/printed
+  is_version "$(version_in earlier)"
+
+  page=/root/docs/upgrading.md typed=/dev/null block 'From one user to several'
+  all_work
+}
+
 upgraded() {
   local unit before
   install_from earlier
   block 'Run a server'
-  install -o dcann -m 0600 D/trust.txt /etc/dcann/
-  install -d -o dcann "${witness_key%/*}"
-  runuser -u dcann -- dcann key new --out "$witness_key" >/run/printed 2>&1
-  echo 'OPTIONS="--config /etc/dcann/cosigner.yaml"' >/etc/dcann/witness.env
-  printf '%s\n' 'trust: trust.txt' 'key: keys/2026' 'name: example.org/witness' 'http: 127.0.0.1:7410' >/etc/dcann/cosigner.yaml
-  systemctl enable --quiet --now dcann-witness
-  start_servers dcann
+  block Users
+  start_servers
   all_work
-  expect "$(reach dcann-wallet)" 'checkpoint-key node-key gate-key witness-key gate-store resolver-store node-root socket'
+  check_shared_user
+
   before=$(pid dcann)
   install_from first
   expect "$(pid dcann)" "$before"
   check_kill
-  for unit in "${running[@]}"; do runs_as "$unit" dcann; done
-  check_isolated
-  expect "$(dcann gate systemd-unit --config /etc/dcann/gate.yaml | grep ^User=)" User=dcann
-  check_shared_backups dcann
+  for unit in "${running[@]}"; do runs_as "$unit" "$unit"; done
+  check_default_backups
 }
 
 # The machine of upgraded has booted again.
 rebooted() {
   all_work
   check_isolated
-  page=/root/docs/reference/older-releases.md typed=/dev/null block 'From one user to several'
-  install_from later
-  systemctl restart "${running[@]}"
-  all_work
-  runs_as dcann-gate dcann-gate
-  runs_as dcann-wallet dcann
-  check_isolated
-  expect "$(dcann gate systemd-unit --config /etc/dcann/gate.yaml | grep ^User=)" User=dcann-gate
-  check_shared_backups dcann-gate
   check_removal
 }
 
-witness_key=/etc/dcann/keys/2026 resolver_data=/srv/resolver
-[ "$1" != new ] || witness_key=/etc/dcann/witness.pem
+witness_key=/etc/dcann/witness.pem resolver_data=/srv/resolver
 umask 022
 echo "== $format, $1"
 case $1 in

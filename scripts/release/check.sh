@@ -12,7 +12,7 @@ set -euo pipefail
 [[ $1 = --first-day || $1 = --running ]] || system=$(realpath -e "$1")
 first_day=$(realpath -e "$2")
 cd "$(dirname "$0")/../.."
-one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann
+previous=$(tail -n 1 scripts/released/commits)
 work=$(mktemp -d)
 mount -t tmpfs tmpfs "$work" # under 2 GB
 trap 'wait; umount --lazy "$work"; rmdir "$work"' EXIT
@@ -79,9 +79,9 @@ mkdir "$work/temporary"
 )
 diff "$work/first/SHA256SUMS" "$work/second/SHA256SUMS"
 
-echo '-- an earlier and a later version'
+echo '-- the previous release and a later version'
 git clone --quiet --no-checkout . "$work/earlier clone"
-git -C "$work/earlier clone" checkout --quiet $one_user
+git -C "$work/earlier clone" checkout --quiet "$previous"
 "$work/earlier clone/scripts/release.sh" --out "$work/earlier" linux/amd64 >/dev/null
 scripts/release.sh --out "$work/later" --version v1.999.0 linux/amd64 >/dev/null
 

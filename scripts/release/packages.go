@@ -16,14 +16,14 @@ import (
 )
 
 var (
+	//go:embed before-install.sh
+	beforeInstall string
 	//go:embed after-install.sh
 	afterInstall string
 	//go:embed before-removal.sh
 	beforeRemoval string
 	//go:embed after-removal.sh
 	afterRemoval string
-	//go:embed generator.sh
-	generator []byte
 )
 
 const about = summary + `
@@ -34,7 +34,7 @@ backups. It starts none.`
 
 // writePackages writes the deb and the rpm.
 func (r *release) writePackages(t target, all []file) error {
-	all = append(slices.Clip(all), file{path: "lib/systemd/system-generators/dcann-shared-user", content: generator, mode: 0o755})
+	all = slices.Clip(all)
 	for _, u := range r.units {
 		all = append(all, text("lib/systemd/system/"+u.name+".service", []byte(u.content)))
 		if backup, ok := backupOf(u); ok {
@@ -57,7 +57,6 @@ func (r *release) writePackages(t target, all []file) error {
 			info.Depends = []string{"passwd", "procps"} // systemctl reload runs /bin/kill
 			contents = r.forDebian(all)
 		} else {
-			info.Depends = []string{"/usr/bin/awk", "/usr/bin/find"} // for the generator
 			info.RPM.Requires.Post = []string{"/usr/sbin/useradd"}
 		}
 		if err := r.stage(info, format, contents); err != nil {
@@ -114,6 +113,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	}
 
 	fill := r.scriptValues()
+	info.Scripts.PreInstall = save([]byte(fill.Replace(beforeInstall)))
 	info.Scripts.PostInstall = save([]byte(fill.Replace(afterInstall)))
 	info.Scripts.PreRemove = save([]byte(fill.Replace(beforeRemoval)))
 	info.Scripts.PostRemove = save([]byte(afterRemoval))
@@ -140,7 +140,6 @@ func (r *release) scriptValues() *strings.Replacer {
 	}
 
 	slices.Sort(users)
-	slices.Reverse(users) // after-install.sh makes dcann last
 	return strings.NewReplacer("@UNITS@", strings.Join(users, ".service ")+".service", "@USERS@", strings.Join(users, " "),
 		"@DIRECTORIES@", strings.Join(dirs, " "), "@BACKUP_UNITS@", strings.Join(backupUnits, " "))
 }

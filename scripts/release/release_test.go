@@ -2,6 +2,7 @@ package main
 
 import (
 	"archive/zip"
+	"bytes"
 	"compress/gzip"
 	"fmt"
 	"io/fs"
@@ -178,30 +179,51 @@ func TestRoffEscapesHelpText(t *testing.T) {
 	}
 }
 
-// The install script creates the marker "shared-user" on an early installation, which has the user dcann but not
-// dcann-connector. The table maps the existing users to whether the marker is wanted. Shell functions stand in for the
-// commands that manage users.
-func TestUpgradeKeepsTheSharedUser(t *testing.T) {
-	for users, want := range map[string]bool{
-		"":                      false,
-		"dcann":                 true,
-		"dcann dcann-wallet":    true,
-		"dcann dcann-connector": false,
-	} {
-		dir := t.TempDir()
-		script := `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }; groupadd() { :; }; useradd() { :; }` + "\n" +
-			strings.NewReplacer("@USERS@", "dcann-gate dcann", "@DIRECTORIES@", "", "/etc/dcann", dir, "/run", dir).Replace(afterInstall)
-		cmd := exec.Command("sh", "-c", script)
-		cmd.Env = append(os.Environ(), "KNOWN="+users)
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Errorf("with the users %q: the script failed: %v\n%s", users, err, out)
-		}
+// A server cannot start as its own user while dcann owns its files. Shell functions stand in for the commands that know users.
+func TestPackageRefusesSharedUser(t *testing.T) {
+	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
+		groupadd() { :; }
+		useradd() { for name; do :; done; echo "created $name"; }
+		stat() { case " $SHARED " in *" ${4##*/} "*) echo dcann ;; *) return 1 ;; esac; }
+	`
+	const all = "dcann dcann-connector dcann-gate dcann-wallet"
 
-		_, err = os.Stat(filepath.Join(dir, "shared-user"))
-		if exists := err == nil; exists != want {
-			t.Errorf("with the users %q: shared-user exists: %t, want %t", users, exists, want)
-		}
+	for name, c := range map[string]struct {
+		users, shared string // the existing users, and the servers whose directories belong to dcann
+		list          string // the content of shared-user
+		refused       string // the servers that the refusal must name
+		created       string
+	}{
+		"a new machine":                 {},
+		"a node without a package":      {users: "dcann", shared: "dcann"},
+		"a user for each server":        {users: all, shared: "dcann"},
+		"only the node is listed":       {users: all, list: "dcann\n"},
+		"two servers are listed":        {users: all, list: "dcann-wallet\ndcann-gate\ndcann\n", refused: "dcann-wallet dcann-gate"},
+		"before 0.8.0":                  {users: "dcann", shared: "dcann dcann-gate", refused: "dcann-gate", created: "dcann-gate"},
+		"before 0.8.0, after the steps": {users: "dcann dcann-gate", shared: "dcann"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			if c.list != "" {
+				if err := os.WriteFile(filepath.Join(dir, "shared-user"), []byte(c.list), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			cmd := exec.Command("sh", "-c", fakes+strings.NewReplacer("@USERS@", all, "/etc/dcann", dir).Replace(beforeInstall))
+			cmd.Env = append(os.Environ(), "KNOWN="+c.users, "SHARED="+c.shared)
+			out, err := cmd.CombinedOutput()
+
+			if c.refused == "" && (err != nil || len(out) > 0) {
+				t.Errorf("got %v and %q, want a silent success", err, out)
+			}
+			if c.refused != "" && (err == nil || !bytes.Contains(out, []byte("for server in "+c.refused+"; do"))) {
+				t.Errorf("got %v and %q, want a refusal with the steps for %s", err, out, c.refused)
+			}
+			if c.created != "" && !bytes.Contains(out, []byte("created "+c.created+"\n")) {
+				t.Errorf("got %q, want the user %s created", out, c.created)
+			}
+		})
 	}
 }
 

@@ -85,8 +85,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 }
 
 // packaged adapts a printed unit. The package takes the steps that its first lines ask for. And its files are not in
-// a temporary directory, as they were when it was printed. It hides no files: it has its own user, or else generator.sh
-// hides what this machine's settings allow.
+// a temporary directory, as they were when it was printed. It hides no files: it has its own user.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)

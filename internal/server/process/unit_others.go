@@ -1,20 +1,14 @@
 package process
 
 import (
-	"os"
 	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
-const (
-	// nodeUnit is the name of the node's unit and of its user. Other servers run as that user if they have none of their own.
-	nodeUnit = "dcann"
-
-	// sharedUserFile lists the units that still run as the node's user. The package writes it at an upgrade.
-	sharedUserFile = "/etc/dcann/shared-user"
-)
+// nodeUnit is the name of the node's unit and of its user. Other servers run as that user if they have none of their own.
+const nodeUnit = "dcann"
 
 // packageFiles are the packages' directories for data and backups, and the node's keys where the manual puts them.
 var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/lib/dcann-audit /var/lib/dcann-coalition
@@ -24,8 +18,7 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 
 // defaultUser returns the user that the package's unit of this name has on this machine.
 func defaultUser(unit string) string {
-	shared, _ := os.ReadFile(sharedUserFile) // a new installation has no such file
-	if _, err := user.Lookup(unit); err != nil || slices.Contains(strings.Fields(string(shared)), unit) {
+	if _, err := user.Lookup(unit); err != nil {
 		return nodeUnit
 	}
 	return unit
