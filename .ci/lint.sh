@@ -56,12 +56,7 @@ lint_python() {
     MYPYPATH=registry/client/python xargs /usr/bin/mypy --cache-dir "$work/mypy" --check-untyped-defs --disallow-incomplete-defs
 }
 
-# The project keeps its own deprecated names working, so forwarders and tests use them. A library's deprecated
-# name is still a finding.
 lint_go() {
-  local found
   go vet -tags e2e ./...
-  found=$(staticcheck -tags e2e ./...) && return
-  [ -n "$found" ] || fail 'staticcheck has failed'
-  ! grep -vE "$(go list -m)[^ ]* is deprecated: .*\(SA1019\)\$" <<<"$found"
+  staticcheck -tags e2e ./...
 }

@@ -216,7 +216,7 @@ tools_of() {
       ;;
     distance)
       need_networks
-      [ "$form" = short ] || need wrk=wrk caddy=caddy
+      [ "$form" = short ] || need wrk=wrk
       ;;
     chaos | countries | macos) need_networks ;;
     platforms)

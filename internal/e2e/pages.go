@@ -23,10 +23,8 @@ const (
 	Backups = "docs/backups.md"
 	// Containers needs a release and a container engine. The suite containers types its commands.
 	Containers = "docs/guides/containers.md"
-	// Upgrading needs two releases. The suite runbook types its commands.
+	// Upgrading needs two releases. The suite runbook types its commands, and scripts/release/check.sh those for packages.
 	Upgrading = "docs/upgrading.md"
-	// OlderReleases needs those releases. The suite containers types the new container files, and scripts/release/check.sh the rest.
-	OlderReleases = "docs/reference/older-releases.md"
 )
 
 // Servers is the heading at which Running leaves the laptop.
@@ -77,6 +75,7 @@ func Procedures(t *testing.T) map[string][]string {
 			found[title] = commands
 		}
 	}
+	delete(found, "From one user to several") // it needs the packages
 	return found
 }
 

@@ -23,7 +23,6 @@ type engine struct {
 	startVoter    string // undoes that
 	deleteGate    string // loses a gate with its journal
 	images        string // prints the images that the nodes run
-	volumes       string // prints what tells the volumes from new ones of the same names
 	startTime     string // prints when node-0 and node-1 were last started
 	diagnose      string // describes the containers after a failure
 }
@@ -42,7 +41,6 @@ var compose = engine{
 	startVoter:    "docker compose start node-2",
 	deleteGate:    "docker compose kill gate gate-backup; rm /srv/revocations/revocations*",
 	images:        "docker ps --filter name=node- --format '{{.Image}}'",
-	volumes:       "docker volume inspect --all --format '{{.Name}} {{.CreatedAt}}' | sort",
 	startTime:     "docker inspect --format '{{.State.StartedAt}}' dcann-node-{0,1}-1",
 	diagnose:      "docker ps --all; docker compose --profile '*' logs --tail 12",
 }
@@ -62,7 +60,6 @@ var kubernetes = engine{
 	startVoter:    "kubectl uncordon sandbox",
 	deleteGate:    "kubectl delete namespace dcann-gate",
 	images:        "kubectl -n dcann-country get pods -o jsonpath='{.items[*].spec.containers[*].image}'",
-	volumes:       "kubectl get pvc -A -o jsonpath='{.items[*].spec.volumeName}'",
 	startTime:     "kubectl -n dcann-country get pod node-{0,1} -o jsonpath='{..running.startedAt}'",
 	diagnose: "kubectl get pods,pvc -A; kubectl events -A | tail -n 20; tail -n 5 /var/log/*.log; " +
 		"tail -n 12 /var/log/containers/*.log",
@@ -80,7 +77,7 @@ type job struct {
 
 func testPage(t *testing.T, e engine) {
 	if !*sandboxed {
-		rerunInSandbox(t, e, buildRelease)
+		rerunInSandbox(t, e)
 		return
 	}
 
@@ -99,6 +96,7 @@ func testPage(t *testing.T, e engine) {
 		{name: "replace the authority", run: replaceAuthority, onRequest: true},
 		{name: "start the other servers", run: startOtherServers},
 		{name: "restore a gate", run: restoreGate, onRequest: true},
+		{name: "back up to a directory", run: backUpToDirectory, onRequest: true},
 		{name: "all of the page was typed", run: checkAllTyped, onRequest: true},
 	})
 }
@@ -123,7 +121,7 @@ func runJobs(t *testing.T, e engine, jobs []job) {
 
 func checkAllTyped(o *operator) {
 	for title := range o.sections {
-		if !o.typed[title] && title != directorySection {
+		if !o.typed[title] {
 			o.t.Errorf("no job types the commands under %q", title)
 		}
 	}

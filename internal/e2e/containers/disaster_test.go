@@ -45,6 +45,16 @@ func backUpAndRehearse(o *operator) {
 	o.wantBucketEncrypted()
 }
 
+func backUpToDirectory(o *operator) {
+	if o.engine != compose {
+		return
+	}
+	o.follow("A directory in place of a bucket")
+	o.shell("docker compose --profile country up -d")
+	o.shell(o.on("node-0", "backup --retry 2m"))
+	o.shell("ls /srv/backups/country/*.backup.age")
+}
+
 func takeDown(o *operator) {
 	o.follow("Take the nodes down")
 	o.follow("Start the nodes")
@@ -55,16 +65,16 @@ func takeDown(o *operator) {
 }
 
 // awaitChangeFile waits until a change file has the last write. The name of such a file ends in its last index and term.
-func (o *operator) awaitChangeFile(destination string) {
+func (o *operator) awaitChangeFile() {
 	o.t.Helper()
 	commit := o.shell(o.on("node-0", "cluster status -o json | jq .commit"))
-	names := o.on("node-0", "backup list "+destination+` | awk '$1 == "changes" { print $3 }'`)
+	names := o.on("node-0", `backup list | awk '$1 == "changes" { print $3 }'`)
 	o.shell(fmt.Sprintf("until %s | awk -F- '$(NF-1) >= %s' | grep .; do sleep 3; done", names, commit))
 }
 
 func loseAllAndRestore(o *operator) {
 	o.createPassports(10) // after the full backup
-	o.awaitChangeFile("")
+	o.awaitChangeFile()
 	o.shell(o.engine.deleteVolumes)
 
 	o.follow("Start the nodes")

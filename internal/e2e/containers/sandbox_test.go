@@ -20,9 +20,8 @@ import (
 )
 
 var (
-	allJobs    = flag.Bool("all", false, "also scale, recover, renew, upgrade, restore a gate, and move from the files of 0.14.0")
+	allJobs    = flag.Bool("all", false, "also scale, recover, renew, upgrade, and restore a gate")
 	releaseDir = flag.String("release", "", "take the release in this `directory`, and build none")
-	earlierDir = flag.String("earlier-release", "", "likewise for release 0.14.0")
 	idle       = flag.Bool("idle", false, "only start the engine, for typing commands by hand")
 	sandboxed  = flag.Bool("sandboxed", false, "set by the test, when it starts itself beside the engine")
 )
@@ -40,37 +39,12 @@ var buildRelease = sync.OnceValues(func() (string, error) {
 	return dir, err
 })
 
-// buildEarlierRelease returns the directory with release 0.14.0, as its own script makes it.
-var buildEarlierRelease = sync.OnceValues(func() (string, error) {
-	if *earlierDir != "" {
-		return filepath.Abs(*earlierDir)
-	}
-
-	source := filepath.Join(e2e.SharedDir(), "earlier-source")
-	dir := filepath.Join(e2e.SharedDir(), "earlier-release")
-	for _, step := range []*exec.Cmd{
-		exec.Command("git", "clone", "--shared", "--no-checkout", ".", source),
-		exec.Command("git", "-C", source, "checkout", earlierCommit),
-		exec.Command(filepath.Join(source, "scripts/release.sh"), "--out", dir, "linux/"+runtime.GOARCH),
-	} {
-		if _, err := proc.Check(context.Background(), step); err != nil {
-			return "", err
-		}
-	}
-	return dir, nil
-})
-
-// rerunInSandbox starts an engine in new namespaces, and runs the calling test again in them. The release that
-// buildFirst returns is installed there, and an upgrade leads to that of the last commit.
-func rerunInSandbox(t *testing.T, e engine, buildFirst func() (string, error)) {
+// rerunInSandbox starts an engine in new namespaces, with the release of the last commit, and runs the calling test again in them.
+func rerunInSandbox(t *testing.T, e engine) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 
-	first, err := buildFirst()
-	if err != nil {
-		t.Fatal(err)
-	}
-	next, err := buildRelease()
+	release, err := buildRelease()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +63,7 @@ func rerunInSandbox(t *testing.T, e engine, buildFirst func() (string, error)) {
 	}
 
 	cmd := exec.Command("unshare", "--net", "--mount", "--uts", "--ipc", "--pid", "--kill-child",
-		"internal/e2e/containers/engine/start.sh", e.script, t.TempDir(), first, next)
+		"internal/e2e/containers/engine/start.sh", e.script, t.TempDir(), release)
 	cmd.Args = append(cmd.Args, inner...)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH")} // no proxy, and no address of another engine
 	cmd.Stdout = t.Output()

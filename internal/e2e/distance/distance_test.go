@@ -4,7 +4,6 @@ package distance
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,15 +11,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e"
-	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
-
-// earlierRelease is the last release whose nodes send no consistency proof with a bundle.
-const earlierRelease released.Release = "f70fe3ca647bcded8e3603621353a115618f6632"
-
-var earlier = flag.String("earlier", "", "the dcann of the release "+earlierRelease.String()+" (default: built from the history)")
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
@@ -56,35 +49,6 @@ func TestDistance(t *testing.T) {
 		if !testing.Short() {
 			r.newWitness()
 		}
-	})
-}
-
-// Without the consistency proof in the answer, the resolver needs tiles.
-func TestResolverWithEarlierNodes(t *testing.T) {
-	config := Config{RegistryProgram: earlierProgram(t), UserProgram: program(t), Line: Clean, Nodes: 1}
-	play(t, config, lightLoad, func(r *run) {
-		r.setUp(r.addResolver, r.addFollower, r.addCommand)
-
-		r.firstContact()
-		r.steadyLoad()
-		r.coldBatch()
-		r.quietMinute()
-		r.restart()
-		r.cachedChanges()
-	})
-}
-
-// That release's resolver fails at a busy country on another continent, whatever the nodes do. So it runs on the same one.
-func TestEarlierResolver(t *testing.T) {
-	near := Line{RoundTrip: 20 * time.Millisecond}
-	config := Config{RegistryProgram: program(t), UserProgram: earlierProgram(t), Line: near, Nodes: 1}
-	play(t, config, lightLoad, func(r *run) {
-		r.setUp(r.addResolver, r.addCommand)
-
-		r.firstContact()
-		r.steadyLoad()
-		r.coldBatch()
-		r.restart()
 	})
 }
 
@@ -126,17 +90,6 @@ func program(t *testing.T) string {
 		return absolute(t, path)
 	}
 	return proc.Binary(t)
-}
-
-func earlierProgram(t *testing.T) string {
-	if *earlier != "" {
-		return absolute(t, *earlier)
-	}
-	path, err := earlierRelease.Binary(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 func absolute(t *testing.T, path string) string {

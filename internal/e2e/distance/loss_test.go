@@ -7,14 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/e2e/released"
-	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/wire"
 )
-
-// oneConnection is the last release whose resolver has one connection to each node.
-const oneConnection released.Release = "800603f2443529ff838c74654ec77cca5bbffaec"
 
 const (
 	lossyLookups = 10 * LookupRate
@@ -40,57 +34,6 @@ func TestLossyLines(t *testing.T) {
 			r.withResolver(func(resolver *Server) { r.batchOver(congestion, Thin, resolver, ids) })
 		}
 	})
-}
-
-// The resolver needs nothing new of a node, nor of the proxy before it.
-func TestLossyLineToEarlierNodeBehindCaddy(t *testing.T) {
-	node, err := oneConnection.Binary(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	config := Config{RegistryProgram: node, UserProgram: program(t), Line: Clean, Nodes: 1}
-	play(t, config, noLoad, func(r *run) {
-		c := r.Countries[0]
-		ids := c.Fill(2*lossyBatch, 2*lossyBatch)
-		r.withResolver(func(resolver *Server) { r.lookUpOver("without a proxy", Lossy, resolver, ids[:lossyLookups]) })
-
-		company := r.Site("company")
-		r.WriteFile("trust.txt", company.Run("zone trust %s"+ZoneFlags, c.Code)+"\n")
-		const address = "127.0.0.1:7999"
-		resolver := company.serve("proxied-resolver", "http://"+address,
-			"resolver --data proxied --listen %s --trust trust.txt --registry %s", address, r.startCaddy(c))
-		resolver.awaitReady()
-		resolver.Connect(c)
-
-		r.batchOver("through Caddy", VeryLossy, resolver, ids)
-		r.lookUpOver("through Caddy", Lossy, resolver, ids[len(ids)-lossyLookups:])
-	})
-}
-
-// startCaddy puts a proxy before a country's first node, and returns its URL.
-func (r *run) startCaddy(c *Country) string {
-	const port = 8443
-	r.WriteFile("Caddyfile", fmt.Sprintf(`{
-	admin off
-	auto_https off
-}
-:%d {
-	tls tls-cert.pem tls-key.pem
-	reverse_proxy %s
-}
-`, port, c.Nodes[0].URL))
-
-	cmd := c.Site.command("env", "HOME="+r.dir, "SSL_CERT_FILE=tls-cert.pem", "caddy", "run", "--config", "Caddyfile")
-	caddy, err := proc.Launch(cmd)
-	r.Must(err)
-	r.t.Cleanup(func() { caddy.Close() })
-
-	r.Await("Caddy", func() error {
-		_, err := c.Site.Get(c.Site.url(port) + wire.PathReady)
-		return err
-	})
-	return c.Site.url(port)
 }
 
 // withResolver runs a scene with a new resolver, which has made its first contact with the first country.

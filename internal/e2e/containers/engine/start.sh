@@ -2,10 +2,9 @@
 # Starts a container engine, and runs a command beside it. sandbox_test.go runs this as the first process of new namespaces, so
 # everything ends with the command. The network has no way out.
 #
-#   start.sh podman|kubernetes DIR RELEASE NEXT COMMAND...
+#   start.sh podman|kubernetes DIR RELEASE COMMAND...
 #
-# DIR is an empty directory for all that is written. RELEASE and NEXT have files of scripts/release.sh for this machine.
-# RELEASE is installed, and NEXT is for an upgrade.
+# DIR is an empty directory for all that is written. RELEASE has the files of scripts/release.sh for this machine.
 set -euo pipefail
 if [ $$ != 1 ]; then
   echo 'start.sh mounts over /etc and /var, so it runs only in the namespaces of the suite containers' >&2
@@ -14,7 +13,6 @@ fi
 engine=$1
 state=$2
 release=$3
-export NEXT_RELEASE=$4
 here=$(dirname "$(realpath "$0")")
 
 # The engines get private copies of the directories that they write to, and cannot write the kernel's shared settings.
@@ -79,7 +77,7 @@ start_minio
 # shellcheck disable=SC1090 # both files are checked by themselves
 . "$here/$engine.sh"
 load_image "$release"/dcann_*.oci.tar VERSION # the manual's placeholders
-load_image "$NEXT_RELEASE"/dcann_*.oci.tar NEXT
+load_image "$release"/dcann_*.oci.tar NEXT
 
 export -p >/run/engine/environment
-exec catatonit -- "${@:5}"
+exec catatonit -- "${@:4}"
