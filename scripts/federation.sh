@@ -76,7 +76,7 @@ dcann org status --status active --registry "$xa" --accreditation-key xa/accredi
 bob=$(dcann passport create --registry "$xb" --rotation bob.pem)
 dcann strand add --registry "$xb" --key bob.pem --id purchases --provider "$vault" --path s/b0b --visibility public \
   --class PurchasesAndSpendingHabit "$bob" >/dev/null
-dcann strand accept --registry "$xa" --key vault-sign.pem --id purchases "$bob" >/dev/null
+dcann strand accept --registry "$xa" --key vault-sign.pem --id purchases --path s/b0b "$bob" >/dev/null
 resolved https://vault.example/s/b0b/
 
 step 'xb is cut off: the answer is stale, and says so'

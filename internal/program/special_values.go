@@ -79,7 +79,7 @@ func IsNever(typed string) bool {
 }
 
 // valueWarning returns a warning if the value that f was just set to is probably not what was meant, or else "".
-func valueWarning(f *pflag.Flag, typed string) string {
+func valueWarning(f *pflag.Flag) string {
 	isZero := slices.Contains([]string{"0", "0s"}, f.Value.String())
 	if meaning := f.Annotations[zeroAnnotation]; meaning != nil && isZero {
 		warning := fmt.Sprintf("the setting '%s' is 0, which means its default: %s", f.Name, meaning[0])
@@ -88,25 +88,30 @@ func valueWarning(f *pflag.Flag, typed string) string {
 		}
 		return warning
 	}
-
-	if number := input.Trim(typed); f.Value.Type() == "float64" && dotBeforeThreeDigits.MatchString(number) {
-		return fmt.Sprintf("the setting '%s' is ambiguous: %s is read as %s. Write %s if the dot separates thousands, or else %s",
-			f.Name, number, f.Value, input.Whole(number), unambiguous(f.Value.String()))
-	}
-
-	bytes, _ := strconv.Atoi(input.Trim(typed)) // 0 if there is a unit
-	if f.Value.Type() == "size" && bytes > 0 && bytes < smallSize {
-		return fmt.Sprintf("the setting '%s' is only %d bytes: add a unit, as in %[2]dMiB, or write %[2]dB if you mean bytes", f.Name, bytes)
-	}
 	return ""
 }
 
-// unambiguous adds a zero to a number such as 1.125, which would get the warning again.
-func unambiguous(number string) string {
-	if dotBeforeThreeDigits.MatchString(number) {
+// checkUnambiguous rejects a number that has two likely readings, and names both.
+func checkUnambiguous(valueType, typed string) error {
+	number := input.Trim(typed)
+	if valueType == "float64" && dotBeforeThreeDigits.MatchString(number) {
+		return fmt.Errorf("the number is ambiguous: write %s if the dot separates thousands, or else %s",
+			input.Whole(number), asFraction(number))
+	}
+
+	bytes, _ := strconv.Atoi(number) // 0 if there is a unit
+	if valueType == "size" && bytes > 0 && bytes < smallSize {
+		return fmt.Errorf("a small size needs a unit: write %dMiB, for example, or %[1]dB if you mean bytes", bytes)
+	}
+	return nil
+}
+
+// asFraction rewrites a number such as 10.000 or 1.125 so that its dot can only be a decimal point.
+func asFraction(number string) string {
+	if !strings.HasSuffix(number, "0") {
 		return number + "0"
 	}
-	return number
+	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
 // WarnOfValues prints the warnings about the values that Set has given to flags, each only once.

@@ -15,15 +15,15 @@ func TestDescribedDefaultEndsAtItsParenthesis(t *testing.T) {
 	}
 }
 
-func TestAmbiguousFractionKeepsItsValueAndGetsWarning(t *testing.T) {
+func TestAmbiguousFractionIsRejected(t *testing.T) {
 	for _, c := range []struct {
 		typed   string
 		value   float64
-		warning string
+		refusal string
 	}{
-		{"10.000", 10, "10.000 is read as 10. Write 10000 if the dot separates thousands, or else 10\n"},
-		{" 2.500 ", 2.5, "Write 2500 if the dot separates thousands, or else 2.5\n"},
-		{"1.125", 1.125, "or else 1.1250\n"},
+		{"10.000", 0, "write 10000 if the dot separates thousands, or else 10"},
+		{" 2.500 ", 0, "write 2500 if the dot separates thousands, or else 2.5"},
+		{"1.125", 0, "or else 1.1250"},
 		{"1.1250", 1.125, ""},
 		{"0.125", 0.125, ""},
 		{"2.5", 2.5, ""},
@@ -34,11 +34,9 @@ func TestAmbiguousFractionKeepsItsValueAndGetsWarning(t *testing.T) {
 		rate := flags.Float64("rate", 0, "")
 		err := Set(flags.Lookup("rate"), c.typed)
 
-		var said strings.Builder
-		(&Session{Stderr: &said}).WarnOfValues(flags)
-		asExpected := strings.HasSuffix(said.String(), c.warning) && (said.Len() == 0) == (c.warning == "")
-		if err != nil || *rate != c.value || !asExpected {
-			t.Errorf("%q: got %v, %v and %q, want %v and the warning %q", c.typed, *rate, err, said.String(), c.value, c.warning)
+		asExpected := (err == nil) == (c.refusal == "") && (err == nil || strings.HasSuffix(err.Error(), c.refusal))
+		if *rate != c.value || !asExpected {
+			t.Errorf("%q: got %v and %v, want %v and the refusal %q", c.typed, *rate, err, c.value, c.refusal)
 		}
 	}
 }

@@ -32,10 +32,13 @@ func set(f *pflag.Flag, value pflag.Value, typed string) error {
 		return value.Set(off[0])
 	}
 
+	if err := checkUnambiguous(value.Type(), typed); err != nil {
+		return err
+	}
 	if err := setByType(f, value, typed); err != nil {
 		return err
 	}
-	if warning := valueWarning(f, typed); warning != "" {
+	if warning := valueWarning(f); warning != "" {
 		annotate(f, warningAnnotation, warning)
 	}
 	return nil

@@ -211,7 +211,7 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 	for _, args := range [][]string{
 		{"strand", "add", "--key", s.keyFile("bob"), "--id", "purchases", "--provider", string(s.provider), "--path", "s/b0b",
 			"--class", "PurchasesAndSpendingHabit", "--visibility", "public"},
-		{"strand", "accept", "--key", s.keyFile("vault-sign"), "--id", "purchases"},
+		{"strand", "accept", "--key", s.keyFile("vault-sign"), "--id", "purchases", "--path", "s/b0b"},
 		{"resolve"},
 	} {
 		if shown, err = s.inSecond(ctx, append(args, string(s.bob))...); err != nil {
@@ -276,7 +276,7 @@ func (s *story) passportMoves(ctx context.Context) error {
 		return err
 	}
 
-	if _, err := s.inSecond(ctx, "passport", "move", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob)); err != nil {
+	if _, err := s.inSecond(ctx, "passport", "move", "--yes", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob)); err != nil {
 		return err
 	}
 

@@ -27,6 +27,7 @@ type Application struct {
 	updated    wire.Time          // when the registry accepted its newest operation
 	uses       []registry.Purpose // that are accredited now
 	accredited *registry.Record   // as the last active status confirmed it; nil if there was none, or if unknown is set
+	records    []*registry.Record // that it has had; the last is in force
 	unknown    error              // why accredited could not be fetched
 }
 
@@ -59,7 +60,8 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 			"the organisation cannot be accredited again", id)
 	}
 
-	asked := &Application{Head: head, Standing: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses}
+	asked := &Application{Head: head, Standing: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses,
+		records: recordsOf(history)}
 	if !IsApplicant(asked.Standing) {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
@@ -201,11 +203,8 @@ func (p *Application) Describe(epoch uint64) []string {
 	if past := p.Past(); past != "" {
 		lines = append(lines, past)
 	}
-	switch {
-	case p.Standing.Epoch > 0 && epoch > p.Standing.Epoch:
+	if p.Standing.Epoch > 0 && epoch > p.Standing.Epoch {
 		lines = append(lines, epochRises(epoch))
-	case p.MayBeSold():
-		lines = append(lines, fmt.Sprintf("if it is another legal entity now, as after a sale, add --epoch %d", p.Standing.Epoch+1))
 	}
 	return lines
 }
@@ -227,17 +226,48 @@ func (p *Application) Past() string {
 	return ""
 }
 
-// MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have.
+// MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have. Such an
+// application must not be approved until the operator has said whether the owner is the same.
 func (p *Application) MayBeSold() bool {
-	if p.unknown != nil {
-		return true
-	}
-	was := p.accredited
-	now := p.Head.Record
-	if was == nil {
+	switch {
+	case p.accredited != nil:
+		return !sameLegalIdentity(p.accredited, p.Head.Record)
+	case p.unknown == nil: // it has never been accredited
 		return false
+	case p.Standing.Status == registry.OrgActive: // so the record in force is accredited
+		return !sameLegalIdentity(p.records[len(p.records)-1], p.Head.Record)
 	}
-	return was.Name != now.Name || was.LEI != now.LEI || was.Jurisdiction != now.Jurisdiction
+	return hasOtherIdentity(p.records, p.Head.Record)
+}
+
+// SaleSigns says why MayBeSold is true.
+func (p *Application) SaleSigns() string {
+	if p.accredited == nil {
+		return "the organisation's name, LEI or jurisdiction may have changed since its last accreditation"
+	}
+	return fmt.Sprintf("the organisation's name, LEI or jurisdiction has changed since it was accredited as %q", p.accredited.Name)
+}
+
+// HadOtherIdentity reports whether an organisation has ever had another name, LEI or jurisdiction than now.
+func HadOtherIdentity(history *registry.Replay) bool {
+	return hasOtherIdentity(recordsOf(history), history.InForce())
+}
+
+func recordsOf(history *registry.Replay) (records []*registry.Record) {
+	for _, accepted := range history.Operations() {
+		if accepted.Operation.Record != nil {
+			records = append(records, accepted.Operation.Record)
+		}
+	}
+	return records
+}
+
+func hasOtherIdentity(records []*registry.Record, now *registry.Record) bool {
+	return slices.ContainsFunc(records, func(was *registry.Record) bool { return !sameLegalIdentity(was, now) })
+}
+
+func sameLegalIdentity(a, b *registry.Record) bool {
+	return a.Name == b.Name && a.LEI == b.LEI && a.Jurisdiction == b.Jurisdiction
 }
 
 // CheckName refuses a deceptive name. Earlier cluster versions accepted such names.

@@ -58,6 +58,11 @@ func (d Decision) NeedsSignature() bool {
 	return d.Verdict == Approved || d.Verdict == Declined && d.Public
 }
 
+// EndsGrants reports whether the decision raises the organisation's epoch.
+func (d Decision) EndsGrants() bool {
+	return d.Verdict == Approved && d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch
+}
+
 // statement returns the status that carries out the decision on head. It never includes the note.
 func (d Decision) statement(head *registry.Operation, iat int64) registry.StatusContent {
 	s := registry.StatusContent{Sub: head.ID, Head: head.Name, Status: registry.OrgActive, Epoch: d.Epoch, Reason: d.Reason, Iat: iat}
@@ -69,13 +74,14 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 	return s
 }
 
-// Decide returns a verdict on the application. An epoch of 0 keeps the organisation's.
+// Decide returns a verdict on the application. An epoch of 0 keeps the organisation's. If MayBeSold is true, the caller of an
+// approval must have asked the operator whether the owner is the same.
 func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decision {
 	if epoch == 0 {
 		epoch = max(1, p.Standing.Epoch)
 	}
-	if p.MayBeSold() && epoch == p.Standing.Epoch {
-		warnings = append(warnings, "it may be another legal entity now, and keeps the permissions that people gave to it")
+	if v == Approved && p.MayBeSold() && epoch == p.Standing.Epoch {
+		warnings = append(warnings, "its owner was declared to be the same, so it keeps the permissions that people gave to it")
 	}
 	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings,
 		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Standing)}

@@ -41,6 +41,7 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
 	active := applicationOf(t, "Shop", 1)
 	active.Standing.Status = registry.OrgActive
+	active.records = []*registry.Record{active.Head.Record}
 	active.unknown = io.EOF // any error: its last accreditation could not be fetched
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
@@ -58,11 +59,11 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 		"unless its epoch is 7": applicationOf(t, "Shop", 7).Decide(Approved, 0, nil),
 		"unless its epoch is 8": applicationOf(t, "Shop", 0).Decide(Approved, 8, nil),
 		// A new name under the old epoch gets a warning.
-		"may be another legal entity": renamed.Decide(Approved, 0, nil),
-		`name CHANGED, was "Seller"`:  renamed.Decide(Approved, 0, nil),
-		"are not signed":              renamed.Decide(Approved, 0, nil),
-		"stays active":                active.Decide(Approved, 0, nil),
-		"is not known":                active.Decide(Approved, 0, nil),
+		"owner was declared to be the same": renamed.Decide(Approved, 0, nil),
+		`name CHANGED, was "Seller"`:        renamed.Decide(Approved, 0, nil),
+		"are not signed":                    renamed.Decide(Approved, 0, nil),
+		"stays active":                      active.Decide(Approved, 0, nil),
+		"is not known":                      active.Decide(Approved, 0, nil),
 	} {
 		if got := signingPrompt(t, d); !strings.Contains(got, want) {
 			t.Errorf("expected %q in\n%s", want, got)

@@ -59,7 +59,7 @@ func (c *Country) StartGate(site *Site) *Provider {
 
 // SetStatus accredits or suspends an organisation. It does not wait for the publication.
 func (c *Country) SetStatus(id registry.ID, status string) {
-	c.Site.Run("org status --accreditation-key %s/accreditation.pem --status %s %s %s", c.Code, status, id, c.writeFlags())
+	c.Site.Run("org status --yes --accreditation-key %s/accreditation.pem --status %s %s %s", c.Code, status, id, c.writeFlags())
 }
 
 func (c *Country) writeFlags() string {

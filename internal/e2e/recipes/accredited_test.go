@@ -24,7 +24,7 @@ func TestStockLibraryEnforcesAccreditation(t *testing.T) {
 
 	s.variables["attestor"] = s.shell(t, `for key in rotation sign alice; do dcann key new --alg ES256 --out $key.pem >&2; done
 		dcann org create --rotation rotation.pem --sign-key sign.pem --name Telecom --role attestor`)
-	const setStatus = `dcann org status --accreditation-key registry/accreditation.pem "$attestor" --status `
+	const setStatus = `dcann org status --yes --accreditation-key registry/accreditation.pem "$attestor" --status `
 	attestation := s.shell(t, setStatus+`active >&2
 		dcann attest --trust trust.txt --attestor "$attestor" --sign-key sign.pem --kind mobile --claim phone_number=+4915112345678 \
 			"$(dcann passport create --rotation alice.pem)"`)
@@ -43,8 +43,8 @@ func TestStockLibraryEnforcesAccreditation(t *testing.T) {
 		accepted        bool
 	}{
 		{"active", "true", true},
-		{"pending", `dcann org update --key rotation.pem --name Other "$attestor"`, false},
-		{"active", setStatus + "active", true},
+		{"pending", `dcann org update --yes --key rotation.pem --name Other "$attestor"`, false},
+		{"active", setStatus + "active --same-owner", true},
 		{"suspended", setStatus + "suspended", false},
 		{"revoked", setStatus + "revoked", false},
 	} {

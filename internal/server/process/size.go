@@ -24,7 +24,7 @@ func (s Size[T]) String() string {
 		return "0" // pflag shows no default for 0
 	}
 	n := *s.Bytes
-	unit := ""
+	unit := "B"
 	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // nothing is rounded: the text may be read again
 		if n%1024 != 0 {
 			break

@@ -28,7 +28,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 			}
 			id := p.mustRun(create...)
 
-			sign := []string{"org", "status", "--accreditation-key", accreditation, id, "--status"}
+			sign := []string{"org", "status", "--yes", "--accreditation-key", accreditation, id, "--status"}
 			switch want {
 			case "deactivated":
 				p.mustRun(append(sign, "active")...)

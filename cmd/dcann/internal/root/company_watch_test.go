@@ -20,7 +20,7 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 		bob := p.mustRun("passport", "create", "--rotation", p.file("b.pem"))
 		carol := p.mustRun("passport", "create", "--rotation", p.file("c.pem"))
 		update := func(flag, value string) {
-			p.mustRun("passport", "update", "--key", p.file("a.pem"), flag, value, alice)
+			p.mustRun("passport", "update", "--yes", "--key", p.file("a.pem"), flag, value, alice)
 		}
 
 		// watch runs dcann watch once, with typed as its arguments and piped as the lines of stdin.

@@ -123,7 +123,7 @@ var clockActions = actionTable{
 	"passport repair": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun("passport", "check", id)
-		return p.action("passport", "repair", "--key", p.file("safe"), id)
+		return p.action("passport", "repair", "--yes", "--key", p.file("safe"), id)
 	},
 	"passport create": func(f *proxyFixture) action {
 		p := newPerson(f.t, f.address, "safe")
@@ -137,17 +137,17 @@ var clockActions = actionTable{
 	"passport rotate": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
 		key := p.mustRun("key", "new", "--out", p.file("new"))
-		return p.action("passport", "rotate", "--key", p.file("safe"), "--rotation", p.file("new"), id).
+		return p.action("passport", "rotate", "--yes", "--key", p.file("safe"), "--rotation", p.file("new"), id).
 			thenPrints(key, "passport", "show", id)
 	},
 	"passport deactivate": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
-		return p.action("passport", "deactivate", "--key", p.file("daily"), id).thenPrints("deactivate", "passport", "history", id)
+		return p.action("passport", "deactivate", "--yes", "--key", p.file("daily"), id).thenPrints("deactivate", "passport", "history", id)
 	},
 	"passport recover": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
-		p.mustRun("passport", "deactivate", "--key", p.file("daily"), id)
-		return p.action("passport", "recover", "--key", p.file("safe"), id).thenPrints("undone", "passport", "history", id)
+		p.mustRun("passport", "deactivate", "--yes", "--key", p.file("daily"), id)
+		return p.action("passport", "recover", "--yes", "--key", p.file("safe"), id).thenPrints("undone", "passport", "history", id)
 	},
 	"strand add": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)

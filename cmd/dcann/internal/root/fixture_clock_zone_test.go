@@ -65,13 +65,13 @@ func newTwoCountries(t *testing.T) *twoCountries {
 var federatedActions = map[string]func(*twoCountries) action{
 	"passport erase": func(f *twoCountries) action {
 		p, id := withKeyFiles(f.t, f.address)
-		p.mustRun("passport", "deactivate", "--key", p.file("safe"), id)
+		p.mustRun("passport", "deactivate", "--yes", "--key", p.file("safe"), id)
 		time.Sleep(1100 * time.Millisecond) // the recovery window
-		return p.action("passport", "erase", "--key", p.file("safe"), id).thenPrints("erased", "passport", "check", id)
+		return p.action("passport", "erase", "--yes", "--key", p.file("safe"), id).thenPrints("erased", "passport", "check", id)
 	},
 	"passport move": func(f *twoCountries) action {
 		p, id := withKeyFiles(f.t, f.address)
-		return p.action("passport", "move", "--key", p.file("safe"), "--to", "xb", "--retry", "1m", id).
+		return p.action("passport", "move", "--yes", "--key", p.file("safe"), "--to", "xb", "--retry", "1m", id).
 			thenPrints(id, "passport", "show", "--registry", f.xb, id)
 	},
 	"grant revoke": func(f *twoCountries) action {

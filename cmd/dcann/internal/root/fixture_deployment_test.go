@@ -76,7 +76,7 @@ func (d *deployment) addOrganisation(name string, flags ...string) grant.Signer 
 
 // setStatus returns when the status is published.
 func (d *deployment) setStatus(id registry.ID, status string) {
-	d.orgAdmin.mustRun("org", "status", "--accreditation-key", d.accreditation, "--status", status, string(id))
+	d.orgAdmin.mustRun("org", "status", "--yes", "--accreditation-key", d.accreditation, "--status", status, string(id))
 	d.orgAdmin.mustRun("org", "check", string(id))
 }
 

@@ -112,8 +112,12 @@ func (e *emigrant) in(country, command string) []string {
 	return e.words("passport %s --registry %s %s", command, e.urls[country], e.id)
 }
 
+// do runs a command that must succeed, and confirms any loss.
 func (e *emigrant) do(country, command string) string {
 	e.t.Helper()
+	if !strings.HasPrefix(command, "check") {
+		command += " --yes"
+	}
 	return e.mustRun(e.in(country, command)...)
 }
 

@@ -107,7 +107,7 @@ func (j *journey) noteChange(isArrival bool) {
 // backUpDuringTransfer begins a move, and backs up the old country before it closes the passport.
 func (j *journey) backUpDuringTransfer(to string) {
 	j.t.Logf("%s is backed up during a transfer", j.home())
-	j.expectExit(3, "step 1 of 4 is done", j.in(j.home(), "move --key ./safe --wait 0 --to "+to)...)
+	j.expectExit(3, "step 1 of 4 is done", j.in(j.home(), "move --yes --key ./safe --wait 0 --to "+to)...)
 	j.backUp(j.home())
 	j.unsaved[j.home()] = unsavedChange{stay: len(j.route) - 1, isClosing: true}
 }

@@ -33,7 +33,7 @@ func testReadFromOlderNode(t *testing.T, h keyHolder) {
 				command, code, output, out)
 		}
 	}
-	h.expectExit(program.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)
+	h.expectExit(program.ExitRefused, "runs an older release", "strand", "remove", "--yes", "--key", h.file("phone"), "--id", "other", h.id)
 
 	// The 404 of a proxy says nothing about the node's release.
 	h.interceptPosts(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })

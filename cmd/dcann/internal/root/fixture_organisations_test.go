@@ -53,11 +53,11 @@ func (a *applicants) apply(name string, flags ...string) string {
 }
 
 func (a *applicants) update(id string, flags ...string) {
-	a.mustRun(append([]string{"org", "update", "--key", a.file("org.pem"), id}, flags...)...)
+	a.mustRun(append([]string{"org", "update", "--yes", "--key", a.file("org.pem"), id}, flags...)...)
 }
 
 func (a *applicants) setStatus(id, status string) {
-	a.mustRun("org", "status", "--accreditation-key", a.key, "--status", status, id)
+	a.mustRun("org", "status", "--yes", "--accreditation-key", a.key, "--status", status, id)
 }
 
 // expect runs a command, whose output must match the pattern.
@@ -159,9 +159,7 @@ func registerProvider(t *testing.T) registeredProvider {
 func (p registeredProvider) runLine(line string) commandResult {
 	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
 	for i, arg := range args {
-		if strings.HasPrefix(arg, "./") {
-			args[i] = p.file(arg)
-		}
+		args[i] = strings.ReplaceAll(arg, "./", p.dir+"/")
 	}
 	code, stdout, stderr := p.run(p.t.Context(), args...)
 	return commandResult{t: p.t, code: code, stdout: stdout, stderr: stderr}

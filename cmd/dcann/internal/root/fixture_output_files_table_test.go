@@ -82,7 +82,7 @@ var writers = []writer{
 	{line: "connector backup --admin $connectorAdmin --to $out", server: "operator", check: "connector restore --data $fresh $out"},
 	{line: "connector export --api $connectorAPI --secret-file $secret purchase $dir/all.csv", server: "operator", exact: true},
 	{line: "resolve $alice $shop -o csv --out $out", server: "registry", replaces: true, exact: true},
-	{line: "strand accept --key $vaultKey --provider $vault --id open $bob -o csv --out $out", server: "registry", replaces: true},
+	{line: "strand accept --any-path --key $vaultKey --provider $vault --id open $bob -o csv --out $out", server: "registry", replaces: true},
 	{line: "strand withdraw --key $vaultKey --provider $vault --id open $bob -o csv --out $out", server: "registry", replaces: true},
 	{line: offerAdd + "second", setup: offerAdd + "first", server: "registry", replaces: true, check: "offer list --file $out"},
 	{line: "offer renew --trust $trust --key $shopKey --file $out", setup: offerAdd + "first", server: "registry", replaces: true},

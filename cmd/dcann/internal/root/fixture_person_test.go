@@ -231,7 +231,7 @@ func textOf(path string) string {
 // secondDevice returns another wallet for the same passport, set up from the recovery sheet.
 func (p *person) secondDevice(d *deployment) *person {
 	other := newPerson(p.t, d.address)
-	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
+	other.mustRun("wallet", "recover", "--yes", "--keep-keys", "--undo", "none", p.file("sheet"))
 	return other
 }
 

@@ -15,7 +15,7 @@ func removeStrandAction(f *proxyFixture) action {
 	c := f.newCustomer()
 	name, _ := c.grantToShop()
 
-	a := c.action("strand", "remove", "--id", "purchases").verifiedByOutput(func(_, stderr string) bool {
+	a := c.action("strand", "remove", "--yes", "--id", "purchases").verifiedByOutput(func(_, stderr string) bool {
 		if strings.Contains(stderr, name+" to Corner Shop may still be in force") {
 			c.mustRun("grant", "list") // finishes the revocation
 		}

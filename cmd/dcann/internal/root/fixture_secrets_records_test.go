@@ -87,7 +87,7 @@ func leakDeviceKeys(t *testing.T) leak {
 // reportStolen replaces an organisation's sign key with the one in the file "next", and waits until all caches have expired.
 func (d *deployment) reportStolen(name string, id registry.ID) {
 	d.orgAdmin.runLine("key new --out ./next")
-	d.orgAdmin.mustRun("org", "update", "--key", d.orgAdmin.file(name), "--stolen", "sign-1", "--sign-key", d.orgAdmin.file("next"),
+	d.orgAdmin.mustRun("org", "update", "--yes", "--key", d.orgAdmin.file(name), "--stolen", "sign-1", "--sign-key", d.orgAdmin.file("next"),
 		string(id))
 	time.Sleep(resolver.DefaultRefresh + 5*time.Second)
 }

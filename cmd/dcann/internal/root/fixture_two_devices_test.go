@@ -32,7 +32,7 @@ func newTwoDevices(t *testing.T) *twoDevices {
 	d.newVault = d.addVault("Next Vault")
 	d.laptop, _ = d.addHolder(d.oldVault)
 	d.phone = newPerson(t, d.address)
-	d.phone.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", d.laptop.file("sheet"))
+	d.phone.mustRun("wallet", "recover", "--yes", "--keep-keys", "--undo", "none", d.laptop.file("sheet"))
 	d.grant = d.approve(d.laptop)
 	d.phone.expectGrants("live")
 	return d

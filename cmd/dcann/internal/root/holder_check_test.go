@@ -30,7 +30,7 @@ func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 			}))
 			defer replaying.Close()
 
-			op := p.mustRun("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"),
+			op := p.mustRun("--wallet", p.file(wallet), "passport", "rotate", "--yes", "--key", p.file("a.pem"),
 				"--rotation", p.file("b.pem"), id)
 			if wallet == "thief" {
 				p.run(t.Context(), "--retry", "2m", "passport", "check", id) // the holder's wallet sees the rotation
@@ -54,9 +54,9 @@ func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 		p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
 		id := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
-		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
+		p.mustRun("strand", "accept", "--any-path", "--key", p.file("old.pem"), "--id", "p", id)
 
-		_, _, output := p.run(t.Context(), "org", "update", "--key", p.file("owner.pem"),
+		_, _, output := p.run(t.Context(), "org", "update", "--yes", "--key", p.file("owner.pem"),
 			"--sign-key", "next="+p.file("new.pem"), "--remove", "sign-1", vault)
 		if want := "accept these strands again"; !strings.Contains(output, want) {
 			t.Errorf("org update printed %s: expected %q", output, want)

@@ -33,7 +33,7 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
 
-		d.laptop.mustRun("strand", "remove", "--id", "purchases") // as advised for a silent vault
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // as advised for a silent vault
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 
@@ -111,7 +111,7 @@ func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(program.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
-		d.laptop.mustRun("strand", "remove", "--id", "purchases")
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases")
 
 		d.oldVault.intercept(nil)
 		d.phone.mustRun("vault", "undelete", "purchases")
@@ -161,7 +161,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 
 		// The good export also stays after the holder has removed what could not be read.
 		p.mustRun("vault", "rm", "purchases/1-large")
-		p.mustRun("strand", "remove", "--id", "health")
+		p.mustRun("strand", "remove", "--yes", "--id", "health")
 		p.expectExit(program.ExitRefused, "since it has strand health", "vault", "export", path)
 		entries := d.unzip(path)
 		if entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
@@ -203,7 +203,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 		d.laptop.upload("purchases/kept", "mine")
 		d.laptop.upload("purchases/unwanted", "old")
 		second := d.approve(d.laptop)
-		d.orgAdmin.mustRun("org", "deactivate", "--key", d.orgAdmin.file("Old Vault"), d.oldVault.id)
+		d.orgAdmin.mustRun("org", "deactivate", "--yes", "--key", d.orgAdmin.file("Old Vault"), d.oldVault.id)
 		d.orgAdmin.mustRun("prove", d.oldVault.id)
 
 		// The holder can still read, delete, revoke and move, but not upload.

@@ -41,17 +41,17 @@ func TestKeyIDIsNotReusedByPassportCommands(t *testing.T) {
 		safe := p.file("safe")
 		id := p.mustRun("passport", "create", "--rotation", safe+","+p.file("phone"), "--grant-key", p.file("1"))
 
-		p.mustRun("passport", "update", "--key", p.file("phone"), "--remove", "grant-1", "--grant-key", p.file("2"), id)
+		p.mustRun("passport", "update", "--yes", "--key", p.file("phone"), "--remove", "grant-1", "--grant-key", p.file("2"), id)
 		expectKey(p, "update", id, "grant-2")
-		p.mustRun("passport", "recover", "--key", safe, "--remove", "grant-1", "--grant-key", p.file("3"), id)
+		p.mustRun("passport", "recover", "--yes", "--key", safe, "--remove", "grant-1", "--grant-key", p.file("3"), id)
 		expectKey(p, "recover", id, "grant-3")
-		p.mustRun("passport", "rotate", "--key", safe, "--rotation", safe, "--remove", "grant-3", "--grant-key", p.file("4"), id)
+		p.mustRun("passport", "rotate", "--yes", "--key", safe, "--rotation", safe, "--remove", "grant-3", "--grant-key", p.file("4"), id)
 		expectKey(p, "rotate", id, "grant-4")
 		p.mustRun("passport", "update", "--key", safe, "--grant-key", p.file("3"), id)
 		expectKey(p, "listing a removed key again", id, "grant-3")
 
 		// The user may reuse an id by typing it, but gets a warning.
-		code, _, output := p.run(t.Context(), "passport", "update", "--key", safe, "--grant-key", "grant-2="+p.file("5"), id)
+		code, _, output := p.run(t.Context(), "passport", "update", "--yes", "--key", safe, "--grant-key", "grant-2="+p.file("5"), id)
 		if code != 0 || !strings.Contains(output, "grant-2 has named another key") {
 			t.Errorf("a typed id of an undone key: want success with a warning, got exit code %d: %s", code, output)
 		}
@@ -68,7 +68,7 @@ func TestKeyIDIsNotReusedByOrganisation(t *testing.T) {
 
 		// The thief's key takes sign-2. After that is undone, the next key must be sign-3.
 		p.mustRun("org", "update", "--key", p.file("daily"), "--sign-key", p.file("thief"), id)
-		p.mustRun("passport", "recover", "--key", safe, id)
+		p.mustRun("passport", "recover", "--yes", "--key", safe, id)
 		p.mustRun("org", "update", "--key", safe, "--replace", p.file("3"), id)
 		expectKey(p, "the undoing of a theft", id, "sign-3")
 

@@ -127,9 +127,9 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 
 		// Undo the last operation, which is the move, on a new device.
 		p := newPerson(t, d.address)
-		_, _, changes := p.run(t.Context(), "wallet", "recover", "--keep-keys", d.laptop.file("sheet"))
+		_, _, changes := p.run(t.Context(), "wallet", "recover", "--yes", "--keep-keys", d.laptop.file("sheet"))
 		all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
-		p.mustRun("wallet", "recover", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
+		p.mustRun("wallet", "recover", "--yes", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
 
 		p.expectExit(program.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
 		p.expectExit(program.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
@@ -345,12 +345,12 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		p.mustRun("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 
 		// Removing a strand revokes its grants, or warns if the vault is down.
-		p.mustRun("strand", "remove", "--id", "purchases")
+		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
 		p.expectGrants("live", "replaced", "revoked", "revoked")
 
 		v.intercept(badGateway)
 		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
-		p.expectExit(program.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
+		p.expectExit(program.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--yes", "--id", "returns")
 	})
 }
 

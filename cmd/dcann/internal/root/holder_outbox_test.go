@@ -37,22 +37,22 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		alice := twice("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
 		digest := twice("strand", "add", "--key", p.file("daily"), "--id", "shop", "--provider", vault, "--path", "s/1",
 			"--visibility", "public", "--class", "PurchasesAndSpendingHabit", alice)
-		twice("strand", "accept", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
+		twice("strand", "accept", "--any-path", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
 		twice("strand", "withdraw", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
-		twice("strand", "remove", "--key", p.file("daily"), "--strand="+digest, alice)
-		theft := twice("passport", "rotate", "--key", p.file("daily"), "--rotation", p.file("phone"), alice)
-		twice("passport", "recover", "--key", p.file("safe"), "--undo", theft, alice)
+		twice("strand", "remove", "--yes", "--key", p.file("daily"), "--strand="+digest, alice)
+		theft := twice("passport", "rotate", "--yes", "--key", p.file("daily"), "--rotation", p.file("phone"), alice)
+		twice("passport", "recover", "--yes", "--key", p.file("safe"), "--undo", theft, alice)
 		twice("passport", "update", "--key", p.file("safe"), "--grant-key", p.file("phone"), alice)
-		twice("passport", "deactivate", "--key", p.file("safe"), alice)
-		twice("org", "update", "--key", p.file("vault"), "--name", "Vault Two", vault)
-		twice("org", "deactivate", "--key", p.file("vault"), vault)
+		twice("passport", "deactivate", "--yes", "--key", p.file("safe"), alice)
+		twice("org", "update", "--yes", "--key", p.file("vault"), "--name", "Vault Two", vault)
+		twice("org", "deactivate", "--yes", "--key", p.file("vault"), vault)
 
 		// A passport may be erased only after the recovery window, so this takes a registry with a short one.
 		const window = time.Second
 		address, _ = devNode(t, func(c *node.Config) { c.RecoveryWindow = window })
 		p = newPerson(t, address, "safe")
 		bob := p.mustRun("passport", "create", "--rotation", p.file("safe"))
-		p.mustRun("passport", "deactivate", "--key", p.file("safe"), bob)
+		p.mustRun("passport", "deactivate", "--yes", "--key", p.file("safe"), bob)
 		var shown wire.Record
 		if err := json.Unmarshal([]byte(p.mustRun("-o", "json", "passport", "show", bob)), &shown); err != nil {
 			t.Fatal(err)
@@ -61,7 +61,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		for !time.Now().After(erasable.Add(time.Millisecond)) {
 			time.Sleep(time.Until(erasable) + 2*time.Millisecond)
 		}
-		p.loseResponseAndRetry("passport", "erase", "--key", p.file("safe"), bob)
+		p.loseResponseAndRetry("passport", "erase", "--yes", "--key", p.file("safe"), bob)
 	})
 }
 
@@ -112,7 +112,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 			"--role", "provider", "--endpoint", "https://vault.example/")
 
 		// A superseded status is signed again. The commands in between use another outbox, as on another machine.
-		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--outbox"}
+		status := []string{"org", "status", "--yes", "--accreditation-key", accreditation, vault, "--outbox"}
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 		suspend := lost(append(status, p.dir, "--status", "suspended")...)
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
@@ -127,16 +127,16 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		digest := p.mustRun("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
 		of := []string{"--key", p.file("sign"), "--provider", vault, "--strand=" + digest, alice}
 		withdraw := lost(append([]string{"strand", "withdraw"}, of...)...)
-		p.mustRun(append([]string{"strand", "accept", "--outbox", elsewhere}, of...)...)
+		p.mustRun(append([]string{"strand", "accept", "--any-path", "--outbox", elsewhere}, of...)...)
 		p.mustRun(withdraw...)
 		if last := lastLine(p.mustRun("watch", "--until-now")); !strings.Contains(last, "withdrawn") {
 			t.Errorf("after dcann %v: %s: expected a withdrawal as the last event", withdraw, last)
 		}
 
 		// An operation that a recovery has undone is refused at the first retry, and done again only at the second.
-		end := lost("passport", "deactivate", "--key", p.file("daily"), alice)
+		end := lost("passport", "deactivate", "--yes", "--key", p.file("daily"), alice)
 		undone, _ := p.readOutbox()
-		p.mustRun("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
+		p.mustRun("passport", "recover", "--yes", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
 		code, _, stderr := p.run(t.Context(), end...)
 		if code != program.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
 			t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())
@@ -157,7 +157,7 @@ func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 		p := newPerson(t, address, "vault", "sign")
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
-		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--status"}
+		status := []string{"org", "status", "--yes", "--accreditation-key", accreditation, vault, "--status"}
 		for _, reason := range []string{"one", "two", "three"} {
 			p.mustRun(append(status, "active")...)
 			p.mustRun(append(status, "suspended", "--reason", reason)...)
@@ -311,14 +311,14 @@ func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	p.run(t.Context(), first...)
 	p.interceptPosts(nil)
 
-	code, _, stderr := p.run(t.Context(), "passport", "deactivate", "--key", p.file("a"), id)
+	code, _, stderr := p.run(t.Context(), "passport", "deactivate", "--yes", "--key", p.file("a"), id)
 	if code != program.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
 
 	p.mustRun("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // has its own outbox
 	p.mustRun(first...)
-	p.mustRun("passport", "deactivate", "--key", p.file("a"), id)
+	p.mustRun("passport", "deactivate", "--yes", "--key", p.file("a"), id)
 }
 
 // If a key file has changed, the same command line must not send the old entry.

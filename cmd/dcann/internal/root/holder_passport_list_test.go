@@ -98,11 +98,11 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 		t.Errorf("passport show printed %s, %v: expected no public strand, and purchases at Vault One as granted", text, err)
 	}
 
-	h.expectExit(program.ExitRefused, "it has purchases", h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "x", h.id)...)
-	h.expectExit(program.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
-		h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "purchases", h.id)...)
+	h.expectExit(program.ExitRefused, "it has purchases", h.onNewDevice("strand", "remove", "--yes", "--key", h.file("safe"), "--id", "x", h.id)...)
+	h.expectExit(program.ExitOK, "to be signed: strand purchases at Vault One removed",
+		h.onNewDevice("strand", "remove", "--yes", "--key", h.file("safe"), "--id", "purchases", h.id)...)
 	h.expectStdout("[]", "strand", "list", "-o", "json", "--key", h.file("safe"), h.id)
-	h.mustRun("passport", "deactivate", "--key", h.file("safe"), h.id)
+	h.mustRun("passport", "deactivate", "--yes", "--key", h.file("safe"), h.id)
 	h.expectStdoutMatches(h.id+` +deactivated`, "passport", "list")
 }
 
@@ -111,7 +111,7 @@ func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)
 		h.mustRun("key", "new", "--out", h.file(phone))
-		h.mustRun("passport", "rotate", "--key", h.file("safe"), "--rotation", h.file("safe")+","+h.file(phone), h.id)
+		h.mustRun("passport", "rotate", "--yes", "--key", h.file("safe"), "--rotation", h.file("safe")+","+h.file(phone), h.id)
 		h.expectExit(program.ExitOK, "purchases at Vault One", h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), phone)...)...)
 	}
 	h.expectStdoutMatches(`has 8 digests.*\n +granted +5 strands`, h.onNewDevice("passport", "show", "--key", h.file("safe"), h.id)...)
@@ -132,15 +132,15 @@ func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
 // Each command that removes a strand or a key must say so before it signs.
 func testRemovalWarnings(_ *testing.T, h keyHolder) {
 	rotation := h.file("safe") + "," + h.file("new")
-	h.expectExit(program.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
-		h.onNewDevice("passport", "recover", "--key", h.file("safe"), h.id)...)
+	h.expectExit(program.ExitOK, "to be signed: strand purchases at Vault One removed",
+		h.onNewDevice("passport", "recover", "--yes", "--key", h.file("safe"), h.id)...)
 	h.mustRun(h.addStrandArgs("health", "phone")...)
 	h.expectExit(program.ExitOK, "these keys stay listed: grant-1 (grant)",
-		"passport", "rotate", "--key", h.file("safe"), "--rotation", rotation, h.id)
+		"passport", "rotate", "--yes", "--key", h.file("safe"), "--rotation", rotation, h.id)
 	h.expectExit(program.ExitOK, "removed: the grants that it signed are no longer valid",
-		"passport", "rotate", "--key", h.file("safe"), "--rotation", h.file("safe"), "--remove", "grant-1", h.id)
-	h.expectExit(program.ExitOK, "WARNING: to be signed: strand health at Vault One deactivated too",
-		h.onNewDevice("passport", "deactivate", "--key", h.file("safe"), h.id)...)
+		"passport", "rotate", "--yes", "--key", h.file("safe"), "--rotation", h.file("safe"), "--remove", "grant-1", h.id)
+	h.expectExit(program.ExitOK, "to be signed: strand health at Vault One deactivated too",
+		h.onNewDevice("passport", "deactivate", "--yes", "--key", h.file("safe"), h.id)...)
 }
 
 // A recovery is prepared online, signed without a network, and submitted.
@@ -152,7 +152,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	h.expectExit(program.ExitUsage, "never written over", prepare...)
 	h.expectExit(program.ExitUsage, "is not signed", "submit", change)
 	sign := func(key, file string, more ...string) []string {
-		return h.onNewDevice(append([]string{"sign", "--registry", "http://127.0.0.1:1", "--key", h.file(key), file}, more...)...)
+		return h.onNewDevice(append([]string{"sign", "--yes", "--registry", "http://127.0.0.1:1", "--key", h.file(key), file}, more...)...)
 	}
 	h.expectExit(program.ExitRefused, "expected one stronger", sign("phone", change)...)
 

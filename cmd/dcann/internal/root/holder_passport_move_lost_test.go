@@ -24,10 +24,10 @@ func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
 		}
 
 		// The removed key counts no more as soon as the transfer is signed.
-		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --key ./safe --to xb --wait 0")...)
+		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./safe --to xb --wait 0")...)
 		e.expectFound("xa")
 
-		code, home, said := e.run(t.Context(), e.in("xa", "move --key ./safe --to xb")...)
+		code, home, said := e.run(t.Context(), e.in("xa", "move --yes --key ./safe --to xb")...)
 		if code != program.ExitOK || home != e.urls["xc"] || strings.Contains(said, "WARNING") {
 			t.Errorf("the move exits with %d, prints %q and says %s: expected the URL of xc, and no warning", code, home, said)
 		}
@@ -64,7 +64,7 @@ func TestMoveLostByNewCountryIsRepeated(t *testing.T) {
 		e.runLine("resolve --wallet ./company %s", e.id)
 		e.restore("xb")
 
-		e.expectExit(program.ExitOK, "dcann passport repair", e.in("xa", "move --key ./safe --to xb")...)
+		e.expectExit(program.ExitOK, "dcann passport repair", e.in("xa", "move --yes --key ./safe --to xb")...)
 		e.do("xb", "repair --key ./safe")
 		e.expectFound("xb")
 		e.runLine("resolve --wallet ./company %s", e.id)
@@ -81,7 +81,7 @@ func TestMoveLostByBothCountriesIsRepeated(t *testing.T) {
 		e.restore("xb")
 
 		// The wallet takes no note of a repeated transfer, so she confirms it.
-		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --key ./safe --to xb")...)
+		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --yes --key ./safe --to xb")...)
 		e.do("xb", "check --accept")
 		e.expectFound("xb")
 	})
@@ -111,9 +111,9 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 		e.restore("xa")
 
 		const refusal = "no longer has the entries with which the passport left it"
-		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
 		e.do("xa", "move --key ./safe --to xb")
-		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
 		e.expectFound("xb")
 	})
 }
@@ -122,12 +122,12 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
-		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --key ./phone --to xb --wait 0")...)
+		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./phone --to xb --wait 0")...)
 		e.backUp("xa")
 		e.do("xa", "move --key ./phone --to xb")
 		e.do("xb", replacePhone)
 		e.restore("xa")
-		e.expectExit(1, "country xa cannot take", e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
 
 		// The second closing is older than the next log, and must still be excused.
 		e.backUp("xa")
@@ -140,13 +140,13 @@ func TestMoveThatDestinationLacksHasNotArrived(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
-		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
+		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --yes --key ./safe --to xa --wait 0")...)
 		e.restore("xa")
 
 		const refusal = "has not arrived: the log of country xa has other entries"
-		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
 		e.eraseRestoredRecord("xa")
-		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
 	})
 }
 
@@ -156,7 +156,7 @@ func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
 		e.do("xa", "move --key ./phone --to xb")
 		e.restore("xa")
 		e.eraseRestoredRecord("xa")
-		e.expectExit(1, "country xa cannot take", e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
 	})
 }
 
@@ -177,7 +177,7 @@ func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
 
 		e.do("xa", "repair --key ./safe")
 		e.expectStdoutContains("xa.example/xa", resolve...)
-		e.expectExit(1, "an earlier stay that the passport's history lacks", e.in("xa", "move --key ./safe --to xb")...)
+		e.expectExit(1, "an earlier stay that the passport's history lacks", e.in("xa", "move --yes --key ./safe --to xb")...)
 	})
 }
 
@@ -224,13 +224,13 @@ func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")
 		e.backUp("xb")
-		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
+		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --yes --key ./safe --to xa --wait 0")...)
 		resolve := e.words("resolve --wallet ./company %s", e.id)
 		e.mustRun(resolve...)
 		e.restore("xb")
 		e.restore("xa")
 		e.expectExit(1, "stays in country xb. To give the move up, type: dcann passport check --accept "+e.id,
-			e.in("xb", "repair --key ./safe")...)
+			e.in("xb", "repair --yes --key ./safe")...)
 
 		e.do("xb", "check --accept")
 		e.do("xb", replacePhone)

@@ -72,7 +72,7 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 
 		// The vault still lies. Removing the strand must revoke its grant all the same.
 		g = d.approve(p)
-		p.mustRun("strand", "remove", "--id", "purchases")
+		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
 		d.expectShopReads(g, "revoked")
 	})
 }

@@ -39,7 +39,7 @@ func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 		// The holder gives up the unreachable vault, and starts the strand afresh at another.
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 		d.newVault.intercept(badGateway)
-		d.laptop.mustRun("strand", "remove", "--id", "purchases")
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases")
 		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", d.oldVault.id)
 		d.newVault.intercept(nil) // back to normal service
 		d.expectExport(program.ExitRefused, "boots", "")

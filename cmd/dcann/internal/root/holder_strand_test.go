@@ -48,7 +48,7 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 				"--visibility", "public", "--class", "Interest", alice)
 		}
 
-		_, _, stderr := p.run(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
+		_, _, stderr := p.run(t.Context(), "strand", "accept", "--any-path", "--key", p.file("sign"), "--id", "one", alice)
 		if !strings.Contains(stderr, "has accepted strand "+digests["one"]) {
 			t.Errorf("%s: expected to accept %s", stderr, digests["one"])
 		}

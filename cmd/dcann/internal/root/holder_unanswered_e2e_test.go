@@ -63,7 +63,7 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 				v.injectFault("404", nil)
 				arrive()
 			}
-			p.mustRun("strand", "remove", "--id", "purchases")
+			p.mustRun("strand", "remove", "--yes", "--id", "purchases")
 			if !vaultFails {
 				arrive()
 			}

@@ -94,14 +94,14 @@ func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 		}
 
 		id := do("passport", "create", "--rotation", safe+","+daily)
-		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
+		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--yes", "--key", safe, id) }
 
 		undo().expect(program.ExitRefused, "there is nothing in the last")
-		do("passport", "rotate", "--key", daily, "--rotation", thief, id)
+		do("passport", "rotate", "--yes", "--key", daily, "--rotation", thief, id)
 		undo().expect(program.ExitOK)
 
-		first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
-		second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
+		first := do("passport", "rotate", "--yes", "--key", daily, "--rotation", safe+","+thief, id)
+		second := do("passport", "rotate", "--yes", "--key", thief, "--rotation", safe+","+daily, id)
 		undo().expect(program.ExitUsage, "several operations can be undone", first, second)
 	})
 }

@@ -136,6 +136,6 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		// Removing the strand tells the holder how to revoke such a grant.
 		left := d.approve(p)
 		obscure(left.name)
-		p.expectExit(program.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
+		p.expectExit(program.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--yes", "--id", "purchases", id)
 	})
 }

@@ -261,10 +261,10 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		thief.mustRun("vault", "rm", "purchases/2026.json")
 		thief.mustRun("key", "new", "--name", "his")
 		thief.mustRun("key", "new", "--name", "his-auth")
-		thief.mustRun("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
-		thief.mustRun("passport", "rotate", "--rotation", "his")
+		thief.mustRun("passport", "update", "--yes", "--remove", "auth-1", "--auth-key", "his-auth")
+		thief.mustRun("passport", "rotate", "--yes", "--rotation", "his")
 		thief.expectExit(program.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
-		thief.mustRun("passport", "deactivate", "--key", "his", id)
+		thief.mustRun("passport", "deactivate", "--yes", "--key", "his", id)
 
 		// The holder recovers on a new device, with the recovery sheet.
 		p := newPerson(t, d.address)
@@ -302,7 +302,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 
 		// The same sheet still sets up a further device.
 		laptop := newPerson(t, d.address)
-		laptop.mustRun("wallet", "recover", "--keep-keys", thief.file("sheet"))
+		laptop.mustRun("wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
 		laptop.mustRun("vault", "add", "health", "--class", "Health")
 		p.upload("health/pulse", "62")
 		p.expectStdoutMatches(`has 8 digests.*\n +granted +2 strands`, "passport", "show")
@@ -337,7 +337,7 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		_, err = c.Submit(t.Context(), op.Bytes())
 		m.check(err)
 
-		p.mustRun("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
+		p.mustRun("wallet", "recover", "--yes", "--keep-keys", "--key", p.file("safe"), string(op.ID))
 		p.expectExit(program.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
 		p.mustRun("vault", "add", "purchases", "--class", purchases)
 		p.expectStdoutMatches(`\nhealth .*\nold .*\npurchases `, "vault", "ls")

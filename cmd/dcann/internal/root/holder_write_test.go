@@ -3,13 +3,13 @@ package root
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry"
 )
 
 // runWithoutWallet runs a command without a wallet directory, and expects it to succeed.
@@ -78,7 +78,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 
 // An unusable wallet directory stops strand add. With none at all it succeeds, and prints the digest that is needed to
 // remove the strand later.
-func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
+func TestStrandAddNeedsYesWithoutWalletDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "vault")
@@ -92,28 +92,17 @@ func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
 			t.Errorf("with an unusable --wallet: exit code %d, %s: expected a usage error, and that nothing is sent", code, stderr)
 		}
 
-		digest, stderr := p.runWithoutWallet(add...)
+		var said strings.Builder
+		code = run(t.Context(), append(add, "--registry", address), strings.NewReader(""), io.Discard, &said, nil)
+		if code != program.ExitUsage || !strings.Contains(said.String(), "add --yes to send it unsaved") {
+			t.Errorf("without a wallet directory: exit code %d, %s: expected a usage error that names --yes", code, &said)
+		}
+
+		digest, stderr := p.runWithoutWallet(append(add, "--yes")...)
 		if !strings.Contains(stderr, "WARNING: strand health was not saved") || !strings.Contains(stderr, "Note its digest, "+digest) {
 			t.Errorf("%s: expected a warning with the digest", stderr)
 		}
-		p.runWithoutWallet("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
-	})
-}
-
-func TestStrandAddWarnsOfUnknownProvider(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		address, _ := devNode(t)
-		p := newPerson(t, address, "alice")
-		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
-
-		unknown := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
-		for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
-			code, _, stderr := p.run(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
-				"--path", id, alice)
-			if code != program.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
-				t.Errorf("%s: exit code %d, %s: expected a success with a warning", id, code, stderr)
-			}
-		}
+		p.runWithoutWallet("strand", "remove", "--yes", "--key", p.file("alice"), "--strand="+digest, alice)
 	})
 }
 
@@ -126,9 +115,9 @@ func TestNoOpUpdateSucceedsWithWarning(t *testing.T) {
 		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
 
 		for _, args := range [][]string{
-			{"passport", "update", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
-			{"passport", "rotate", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},
-			{"org", "update", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
+			{"passport", "update", "--yes", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
+			{"passport", "rotate", "--yes", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},
+			{"org", "update", "--yes", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
 		} {
 			code, op, stderr := p.run(t.Context(), args...)
 			if code != program.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {

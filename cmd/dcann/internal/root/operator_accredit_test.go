@@ -33,7 +33,7 @@ func TestAccredit(t *testing.T) {
 		}
 
 		update := func(flags ...string) {
-			p.mustRun(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
+			p.mustRun(append([]string{"org", "update", "--yes", "--key", p.file("shop.pem"), id}, flags...)...)
 		}
 
 		serves := func(text string) http.HandlerFunc {
@@ -79,8 +79,9 @@ func TestAccredit(t *testing.T) {
 			}
 		}
 
-		accredit(meanwhile("--name", "Bank"), "--yes", program.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
-			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
+		accredit(serves(id), "--yes", program.ExitRefused, "pending", "--same-owner", "--epoch 2")
+		accredit(meanwhile("--name", "Bank"), "--yes --same-owner", program.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
+			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "conflict")
 
 		// A use that is added meanwhile does not stop the command, but is not accredited.
 		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", program.ExitOK, "Advertising:Interest (not accredited)",

@@ -103,7 +103,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			case "witness", "auditor":
 				restartable.cosign()
 			case "resolve": // so that it has something new to keep
-				f.mustRun("passport", "rotate", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
+				f.mustRun("passport", "rotate", "--yes", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
 
 			// The disk fills up while the program runs.

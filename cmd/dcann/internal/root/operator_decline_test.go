@@ -38,9 +38,9 @@ func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
 
 		// An earlier release wrote no member "public", and promised that a decline is not signed.
 		older := strings.Replace(decisions, `"public"`, `"unknown"`, 1)
-		a.expect(program.ExitUsage, "nothing to sign", "sign", "--key", a.key, a.writeFile("older.json", older))
+		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("older.json", older))
 
-		signed := a.writeFile("signed.json", a.mustRun("sign", "--key", a.key, a.writeFile("decisions.json", decisions)))
+		signed := a.writeFile("signed.json", a.mustRun("sign", "--yes", "--key", a.key, a.writeFile("decisions.json", decisions)))
 		for range 2 {
 			a.expect(program.ExitOK, "declined +Firm", "submit", signed)
 		}
@@ -56,17 +56,17 @@ func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
 		a.setStatus(id, "declined")
 		a.expectWaiting(0)
 		a.update(id, "--name", "Firm SAS")
-		late := a.mustRun("sign", "--key", a.key, a.writeFile("late.json", declineAtDesk()))
+		late := a.mustRun("sign", "--yes", "--key", a.key, a.writeFile("late.json", declineAtDesk()))
 		a.expect(program.ExitOK, "accredited +Firm SAS", acceptList...)
 
 		// No decline suspends an organisation that has been accredited.
 		a.expect(program.ExitRefused, "it is active now", "submit", a.writeFile("late-signed.json", late))
 		a.update(id, "--name", "Bank")
 		a.expect(program.ExitRefused, "only a first application", "org", "status", "--accreditation-key", a.key, "--status", "declined", id)
-		a.expect(program.ExitUsage, "nothing to sign", "sign", "--key", a.key, a.writeFile("change.json", declineAtDesk()))
+		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("change.json", declineAtDesk()))
 
 		// An update does not end an ordinary suspension, whatever its reason.
-		a.mustRun("org", "status", "--accreditation-key", a.key, "--status", "suspended", "--reason", "declined", id)
+		a.mustRun("org", "status", "--yes", "--accreditation-key", a.key, "--status", "suspended", "--reason", "declined", id)
 		a.update(id, "--name", "Bank SA")
 		a.expectWaiting(0)
 	})
@@ -92,16 +92,16 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 		a.mustRun("org", "update", "--unsigned", a.file("change.json"), "--name", "Firm Two", id)
 
 		sign := func(at string) []string {
-			return []string{"sign", "--key", a.file("org.pem"), "--send-at", at, "--out", a.file("update.txt"), a.file("change.json")}
+			return []string{"sign", "--yes", "--key", a.file("org.pem"), "--send-at", at, "--out", a.file("update.txt"), a.file("change.json")}
 		}
 		agreed := time.Now().Add(5 * time.Second).UTC().Format(time.RFC3339)
 		a.expect(program.ExitUsage, "time zone", sign("2030-01-31T12:00:00")...)
 		a.expect(program.ExitUsage, "in the past", sign("1990-01-31T12:00:00Z")...)
 		a.expect(program.ExitOK, "signed for "+agreed, sign(agreed)...)
-		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", a.file("update.txt"))
+		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", "--same-owner", a.file("update.txt"))
 
 		a.expect(program.ExitOK, `dcann org check --mine b\w+ `+id,
-			"org", "update", "--proof-wait", "1m", "--key", a.file("org.pem"), "--use", "Marketing:Location", id)
+			"org", "update", "--yes", "--proof-wait", "1m", "--key", a.file("org.pem"), "--use", "Marketing:Location", id)
 	})
 }
 
@@ -111,11 +111,11 @@ func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
 		a.runLine("key new --out ./safe.pem")
 		id := a.runLine("org create --rotation ./safe.pem,./org.pem --name Firm --role recipient --use Marketing:Age")
 		a.runLine("org check %s", id)
-		a.runLine("org update --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
+		a.runLine("org update --yes --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
 
 		const advice = `(?s)If you did not sign that, undo it within 72 hours.*dcann passport recover.*If you signed that.*org check .*--mine`
 		a.expect(program.ExitRefused, advice, "org", "check", id)
-		a.expect(program.ExitOK, advice, a.words("org update --proof-wait 1m --key ./org.pem --use Marketing:Age %s", id)...)
+		a.expect(program.ExitOK, advice, a.words("org update --yes --proof-wait 1m --key ./org.pem --use Marketing:Age %s", id)...)
 
 		hook := a.writeFile("hook", "#!/bin/sh\ncat > \"$0.message\"\n")
 		if err := os.Chmod(hook, 0o700); err != nil {
@@ -128,7 +128,7 @@ func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
 
 		theft := regexp.MustCompile(`--mine (b\w+)`).FindStringSubmatch(a.resultOf("org check %s", id).stderr)[1]
 		a.runLine("passport recover --yes --key ./safe.pem --undo %s --rotation ./safe.pem %s", theft, id)
-		a.resultOf("org update --wallet ./thief --key ./org.pem --use Marketing:Location %s", id).expect(program.ExitRefused)
+		a.resultOf("org update --yes --wallet ./thief --key ./org.pem --use Marketing:Location %s", id).expect(program.ExitRefused)
 	})
 }
 

@@ -9,11 +9,10 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/term"
 
 	"github.com/dcann/dcann/internal/core/accreditation"
 	"github.com/dcann/dcann/internal/program"
@@ -41,15 +40,15 @@ func newAccreditedProvider(t *testing.T) accreditedProvider {
 func (p accreditedProvider) handIn(name, delay, flags string) {
 	p.t.Helper()
 	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
-	p.runLine(fmt.Sprintf("sign --key ./owner.pem --send-in %s --out ./%s ./%[2]s.json", delay, name)).
+	p.runLine(fmt.Sprintf("sign --yes --key ./owner.pem --send-in %s --out ./%s ./%[2]s.json", delay, name)).
 		expect(program.ExitOK, "to the registry's operator")
 }
 
 // approve makes the signed decision ./NAME.signed for the update in ./NAME.
 func (p accreditedProvider) approve(name string) {
 	p.t.Helper()
-	p.runLine(fmt.Sprintf("org accredit --unsigned ./%s.decision ./%[1]s", name)).expect(program.ExitOK)
-	p.runLine(fmt.Sprintf("sign --key ./safe.pem --out ./%s.signed ./%[1]s.decision", name)).expect(program.ExitOK)
+	p.runLine(fmt.Sprintf("org accredit --same-owner --unsigned ./%s.decision ./%[1]s", name)).expect(program.ExitOK)
+	p.runLine(fmt.Sprintf("sign --yes --key ./safe.pem --out ./%s.signed ./%[1]s.decision", name)).expect(program.ExitOK)
 }
 
 func (p accreditedProvider) expectShown(parts ...string) {
@@ -67,9 +66,9 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 		// The checks apply to the new details. The file has come by mail, broken into lines.
 		text := textOf(p.file("update"))
 		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
-		p.runLine("org accredit --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
+		p.runLine("org accredit --same-owner --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
 			"attestor, provider  <- CHANGED", "the domain is confirmed", `looks like that of "Harbour"`)
-		p.runLine("sign --key ./safe.pem --out ./signed ./decision").expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
+		p.runLine("sign --yes --key ./safe.pem --out ./signed ./decision").expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
 		p.expectShown("Vault", "active, epoch 1")
 
 		// The only write is the pair, at the agreed time. Its answer is lost.
@@ -104,7 +103,7 @@ func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org check DID").expect(program.ExitOK)
 		p.handIn("update", "1m", "--name Harbour --domain "+p.domain)
-		p.runLine("org accredit --accreditation-key ./safe.pem --yes --wallet ./operator ./update").expect(program.ExitOK)
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --same-owner --wallet ./operator ./update").expect(program.ExitOK)
 
 		code, _, stderr := p.run(t.Context(), "org", "check", p.id)
 		_, advice, _ := strings.Cut(stderr, "type: dcann ")
@@ -139,7 +138,7 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 		p.approve("late")
 		time.Sleep(11 * time.Minute)
 		p.runLine("org accredit --unsigned ./none ./late").expect(program.ExitRefused, "too late")
-		p.runLine("sign --key ./safe.pem ./late.decision").expect(program.ExitRefused, "too late")
+		p.runLine("sign --yes --key ./safe.pem ./late.decision").expect(program.ExitRefused, "too late")
 		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
 
 		// The operator stops the wait. Then the organisation is suspended during the wait.
@@ -151,12 +150,12 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 			t.Errorf("an interrupted submit: exit code %d, %s", code, stderr)
 		}
 		time.AfterFunc(10*time.Second, func() {
-			p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
+			p.runLine("org status --yes --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
 		})
 		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "it is suspended now")
 
 		// The organisation has made another update since.
-		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		p.runLine("org update DID --yes --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
 		p.runLine("org accredit --unsigned ./none ./waits").expect(program.ExitRefused, "has changed since this update was prepared")
 		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "has changed since it was read")
 		p.expectShown("Vault", "suspended")
@@ -168,22 +167,22 @@ func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "1m", "--name Other")
-		p.runLine("org accredit --unsigned ./decision ./update").expect(program.ExitOK)
-		p.runLine("sign --key ./safe.pem --send-in 1h ./decision").expect(program.ExitOK, "--send-in is ignored")
-		p.runLine("sign --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(program.ExitOK)
+		p.runLine("org accredit --same-owner --unsigned ./decision ./update").expect(program.ExitOK)
+		p.runLine("sign --yes --key ./safe.pem --send-in 1h ./decision").expect(program.ExitOK, "--send-in is ignored")
+		p.runLine("sign --yes --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(program.ExitOK)
 		p.runLine("submit ./signed").expect(program.ExitOK, "accredited  Other")
-		p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
+		p.runLine("org status --yes --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
 	})
 }
 
 func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
-		p.runLine("org update DID --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
+		p.runLine("org update DID --yes --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
 		p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
 
 		p.handIn("update", "0", "--name Other")
-		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./update").
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --same-owner ./update").
 			expect(program.ExitOK, "WARNING", "status 404", "!the domain is confirmed", "accredited  Other")
 	})
 }
@@ -242,12 +241,12 @@ func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
 		p := registerProvider(t)
 		p.writeFile("safe.pem", textOf(p.accreditation))
 		p.runLine("org update DID --unsigned ./first.json --name Other").expect(program.ExitOK, "!to stay accredited")
-		p.runLine("sign --key ./owner.pem --out ./first ./first.json").expect(program.ExitOK, "is not active now, send it yourself")
+		p.runLine("sign --yes --key ./owner.pem --out ./first ./first.json").expect(program.ExitOK, "is not active now, send it yourself")
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./first").
 			expect(program.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
 
 		// It changes its name back.
-		p.runLine("org update DID --key ./owner.pem --name Mistake").expect(program.ExitOK)
+		p.runLine("org update DID --yes --key ./owner.pem --name Mistake").expect(program.ExitOK)
 		p.runLine("org update DID --unsigned ./back.json --name Other").expect(program.ExitOK, "!to stay accredited")
 	})
 }
@@ -265,42 +264,39 @@ func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
 	})
 }
 
-// atTerminal is runLine with a terminal as standard input. It interrupts the command after limit, and returns how long it took.
-func (p accreditedProvider) atTerminal(limit time.Duration, line string) (commandResult, time.Duration) {
+// atTerminal is runLine with a terminal as standard input, at which answer is typed.
+func (p accreditedProvider) atTerminal(answer, line string) commandResult {
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err == nil {
 		defer terminal.Close()
 	}
-	if err != nil || !term.IsTerminal(int(terminal.Fd())) {
-		p.t.Skip("/dev/ptmx is no terminal on this system")
+	if err != nil || runtime.GOOS != "linux" {
+		p.t.Skip("only on Linux is /dev/ptmx a terminal that echoes its input")
+	}
+	if _, err := terminal.WriteString(answer + "\n"); err != nil {
+		p.t.Fatal(err)
 	}
 
 	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
 	for i, arg := range args {
-		if strings.HasPrefix(arg, "./") {
-			args[i] = p.file(arg)
-		}
+		args[i] = strings.ReplaceAll(arg, "./", p.dir+"/")
 	}
 	env := []string{"DCANN_REGISTRY=" + p.registryProxy.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
-	ctx, cancel := context.WithTimeout(p.t.Context(), limit)
-	defer cancel()
 
 	var stdout, stderr strings.Builder
-	began := time.Now()
-	code := run(ctx, args, terminal, &stdout, &stderr, env)
-	return commandResult{t: p.t, code: code, stdout: stdout.String(), stderr: stderr.String()}, time.Since(began)
+	code := run(p.t.Context(), args, terminal, &stdout, &stderr, env)
+	return commandResult{t: p.t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 }
 
-func TestTerminalHasTimeToStopOutageOrRevocation(t *testing.T) {
+func TestPromptBeforeOutageOrRevocationNamesGentlerWay(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "0", "--name Other")
 		const (
-			rename   = "org update DID --key ./owner.pem --name "
-			status   = "org status DID --accreditation-key ./safe.pem --status "
-			outage   = "ends the organisation's accreditation"
-			final    = "a revocation is final"
-			waitNote = "Ctrl-C stops this; --yes skips the wait"
+			rename = "org update DID --key ./owner.pem --name "
+			status = "org status DID --accreditation-key ./safe.pem --status "
+			outage = "ends the organisation's accreditation"
+			final  = "a revocation is final"
 		)
 
 		for line, gentler := range map[string]string{
@@ -308,8 +304,7 @@ func TestTerminalHasTimeToStopOutageOrRevocation(t *testing.T) {
 			"submit ./update":  "dcann org accredit",
 			status + "revoked": "--status suspended",
 		} {
-			result, _ := p.atTerminal(9*time.Second, line)
-			result.expect(program.ExitUsage, gentler, waitNote, "nothing was changed")
+			p.atTerminal("no", line).expect(program.ExitRefused, gentler, "nothing was done")
 			p.expectShown("Vault", "active")
 			if files := p.outboxes(); len(files) > 0 {
 				t.Errorf("dcann %s has left %v", line, files)
@@ -317,22 +312,15 @@ func TestTerminalHasTimeToStopOutageOrRevocation(t *testing.T) {
 		}
 
 		// The rows build on each other.
-		for _, c := range []struct {
-			line, says string
-			waits      bool
-		}{
-			{"org update DID --key ./owner.pem --endpoint https://c.example/", "!" + outage, false},
-			{rename + "Other", outage, true},
-			{rename + "Vault", "!" + outage, false}, // it is pending, and becomes active
-			{rename + "Other --yes", outage, false},
-			{status + "suspended", "!" + final, false},
-			{status + "revoked", final, true},
+		for _, c := range []struct{ line, says string }{
+			{"org update DID --key ./owner.pem --endpoint https://c.example/", "!" + outage},
+			{rename + "Other", outage},
+			{rename + "Vault", "!" + outage}, // it is pending, and becomes active
+			{rename + "Other --yes", "!yes/no"},
+			{status + "suspended", "!" + final},
+			{status + "revoked", final},
 		} {
-			result, took := p.atTerminal(time.Minute, c.line)
-			result.expect(program.ExitOK, c.says)
-			if waited := took >= 10*time.Second; waited != c.waits {
-				t.Errorf("dcann %s took %v: expected a wait: %t", c.line, took, c.waits)
-			}
+			p.atTerminal("yes", c.line).expect(program.ExitOK, c.says)
 		}
 		p.expectShown("Other", "revoked")
 	})
@@ -347,7 +335,7 @@ func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
 		}
 		const same = "--endpoint https://a.example/,https://b.example/"
 
-		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		p.runLine("org update DID --yes --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
 		if got := again(same).expect(program.ExitOK, "registered already", "!pending").stdout; got != p.id {
 			t.Errorf("the second create prints %s: expected %s", got, p.id)
 		}
@@ -357,7 +345,7 @@ func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
 
 		// Another record is another organisation, and a revoked one must be able to register anew.
 		again("--endpoint https://d.example/").expect(program.ExitOK, "pending", "!"+p.id)
-		p.runLine("org status DID --accreditation-key ./safe.pem --status revoked").expect(program.ExitOK)
+		p.runLine("org status DID --accreditation-key ./safe.pem --yes --status revoked").expect(program.ExitOK)
 		again(same).expect(program.ExitOK, "pending", "!"+p.id)
 	})
 }

@@ -38,9 +38,25 @@ func TestAccreditNoticesChangeUnderAnyHeader(t *testing.T) {
 			"contact-has-later": strings.Replace(reviewed, "anna@firm.example", newHead, 1),
 			"beside-person":     "id,Head,version\n" + id + ",," + oldHead,
 			"damaged-head":      "id,Head\n" + id + "," + newHead[:20],
+			"semicolon-note":    strings.TrimSpace(header) + ";\r\n" + strings.TrimSpace(reviewed) + ";ok\r\n",
+			"comment":           strings.TrimSpace(reviewed) + " # checked",
 		})
+		emptied := strings.Replace(reviewed, ","+oldHead, ",", 1)
+		expect(program.ExitRefused, "has lost its head cell", map[string]string{
+			"emptied":           header + emptied,
+			"emptied-no-header": emptied,
+			"emptied-capitals":  strings.ToUpper(header) + strings.Replace(emptied, "anna@firm.example", newHead, 1),
+			"column-deleted":    strings.Replace(header, ",head", "", 1) + strings.Replace(reviewed, ","+oldHead, "", 1),
+		})
+
+		// Each list has its own header.
+		a.expect(program.ExitRefused, "has lost its head cell", "org", "accredit", "--unsigned", a.file("two.json"),
+			a.writeFile("first.csv", "note,id\n"+"none,"+unregisteredID), a.writeFile("second.csv", "id,head\n"+id+","))
+
 		expect(program.ExitOK, "prepared", map[string]string{
 			"unchanged":       current,
+			"unchanged-note":  strings.TrimSpace(header) + ";\n" + strings.TrimSpace(current) + ";ok",
+			"applied-with":    "id,applied_with,head\n" + id + "," + oldHead + "," + newHead,
 			"heading-decides": "id,contact,Head\n" + id + "," + oldHead + "," + newHead,
 			"no-head":         "id,note\n" + id + ",called them",
 			"headed-id":       "id\n" + id,

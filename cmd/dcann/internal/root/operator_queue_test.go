@@ -92,15 +92,15 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 
 		// An unsigned file, a wrong key and a truncated file are refused.
 		a.expect(program.ExitUsage, "is not signed", "submit", unsigned)
-		a.expect(program.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
+		a.expect(program.ExitUsage, "not an accreditation key", "sign", "--yes", "--key", a.file("org.pem"), unsigned)
 		text, _ := os.ReadFile(unsigned)
-		a.expect(program.ExitUsage, "not a complete file", "sign", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
+		a.expect(program.ExitUsage, "not a complete file", "sign", "--yes", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
 
 		// A file with a BOM and CRLF can be signed. Dated two hours ahead, it cannot be submitted yet.
-		early := a.mustRun("sign", "--key", a.key, "--send-in", "2h",
+		early := a.mustRun("sign", "--yes", "--key", a.key, "--send-in", "2h",
 			a.writeFile("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
 		a.expect(program.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))
-		a.expect(program.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
+		a.expect(program.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--yes", "--key", a.key, "--out", signed, unsigned)
 
 		// The first submission loses its response. The repeat reports the outcome for each applicant.
 		a.interceptPosts(dropResponse)
@@ -158,7 +158,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 
 		// The outdated file is signed and submitted all the same.
 		a.expect(program.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
-			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
+			"sign", "--yes", "--key", a.key, "--out", a.file("signed.json"), older)
 		a.mustRun("submit", a.file("signed.json"))
 		expectAlerts(fraud, grows)
 		browse(t, link, nil, 200, "Declined (1)")
@@ -216,7 +216,8 @@ func TestDesk(t *testing.T) {
 
 		// Approving a company as sold raises its epoch, the version of its legal identity.
 		page, form = open(sold, "approved", "")
-		form.Set("sold", "on")
+		browse(t, page, form, 409, "Say whether the organisation has the same owner")
+		form.Set("owner", "new")
 		browse(t, page, form, 200, "Approved (1)")
 
 		// The link and the decisions survive a restart.
@@ -234,10 +235,11 @@ func TestDesk(t *testing.T) {
 		// The signer sees the warnings that have come up since the decision.
 		a.apply("Buyer Ltd")
 		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
+		decisions := a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
+		a.expect(program.ExitUsage, "add --yes", "sign", "--key", a.key, "--out", a.file("signed.json"), decisions)
 		a.expect(program.ExitOK, `(?s)since the decision: its name looks like.*`+
 			`since the decision: .*does not list.*epoch rises to 2.*is declined.*"Firm 1"`,
-			"sign", "--key", a.key, "--out", a.file("signed.json"),
-			a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
+			"sign", "--yes", "--key", a.key, "--out", a.file("signed.json"), decisions)
 		a.mustRun("submit", a.file("signed.json"))
 		a.expect(program.ExitOK, "active, epoch 2", "org", "show", sold)
 

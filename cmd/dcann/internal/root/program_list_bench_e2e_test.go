@@ -42,12 +42,12 @@ func BenchmarkAcceptList(b *testing.B) {
 	var reference time.Duration
 	for _, row := range customers[b.N:] {
 		id, _, _ := strings.Cut(row, ",")
-		_, took, _ := l.run("strand", "accept", "--key", "sign.pem", "--id", "shop", id)
+		_, took, _ := l.run("strand", "accept", "--any-path", "--key", "sign.pem", "--id", "shop", id)
 		reference += took
 	}
 
 	list := l.table(b.N, customers)
-	_, byName, _ := l.run("strand", "accept", "--key", "sign.pem", "--id", "shop", list, "--out", "accepted.txt")
+	_, byName, _ := l.run("strand", "accept", "--any-path", "--key", "sign.pem", "--id", "shop", list, "--out", "accepted.txt")
 	_, byDigest, _ := l.run("strand", "withdraw", "--key", "sign.pem", "--provider", string(l.provider), list,
 		"--out", "withdrawn.txt")
 

@@ -32,7 +32,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 
 		p.mustRun(append(add, "old")...)
 		old := p.mustRun("prove", ann)
-		p.mustRun("strand", "remove", "--key", p.file("owner"), "--id", "shop", ann)
+		p.mustRun("strand", "remove", "--yes", "--key", p.file("owner"), "--id", "shop", ann)
 		digest := p.mustRun(append(add, "new")...)
 
 		// This registry still serves the old proof.
@@ -47,7 +47,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 		defer behind.Close()
 
 		p.expectResult(program.ExitOK, ann+"  accepted "+digest+"  new",
-			"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("list.txt", ann))
+			"strand", "accept", "--any-path", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("list.txt", ann))
 	})
 }
 

@@ -51,9 +51,9 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
 			ann, annStrand, strings.ToUpper(bob)))
 
-	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
+	accept := []string{"strand", "accept", "--any-path", "--key", p.file("Vault sign")}
 	p.expectExit(program.ExitUsage, "add --provider", append(accept, list)...)
-	p.expectExit(program.ExitUsage, "does not list the key", "strand", "accept", "--key", p.file("owner"), "--provider", vault, list)
+	p.expectExit(program.ExitUsage, "does not list the key", "strand", "accept", "--any-path", "--key", p.file("owner"), "--provider", vault, list)
 
 	// The first write is rate-limited.
 	var limited atomic.Bool
@@ -86,7 +86,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	// registry must not lose these changes.
 	watch := []string{"watch", "--until-now", list}
 	p.expectResult(program.ExitOK, "", watch...)
-	p.mustRun("org", "update", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
+	p.mustRun("org", "update", "--yes", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
 	p.mustRun("strand", "withdraw", "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("closed.txt", bob))
 	p.expectResult(program.ExitUnavailable, "", append(watch, "--registry", "http://127.0.0.1:1")...)
 	p.expectResult(program.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
@@ -204,7 +204,7 @@ func TestGateProviderCommands(t *testing.T) {
 
 	// --gone lists a place once its passport is deactivated.
 	f.expectGate(program.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
-	f.mustRun("passport", "deactivate", "--key", f.file("alice.pem"), alice)
+	f.mustRun("passport", "deactivate", "--yes", "--key", f.file("alice.pem"), alice)
 	f.until(func() error {
 		if _, list := f.runGate("place", "list", "--gone"); !strings.Contains(list, "metrics") {
 			return errors.New("the place of a deactivated passport is not listed: " + list)

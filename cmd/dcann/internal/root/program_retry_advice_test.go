@@ -38,7 +38,7 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 		id := p.mustRun("passport", "create", "--rotation", p.file("a.pem"))
 
 		p.interceptPosts(dropRequest)
-		args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
+		args := []string{"passport", "move", "--yes", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
 		code, _, output := p.run(t.Context(), args...)
 		if code != program.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
 			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, program.ExitUnavailable)

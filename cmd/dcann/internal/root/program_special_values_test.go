@@ -60,7 +60,6 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 			"remove-dead-after: 0":     "means its default: 10m. To switch it off, write never",
 			"requests-per-second: 0":   "means its default: 1000. To switch",
 			"min-free: 0":              "means its default: 256MiB",
-			"min-free: 512":            "is only 512 bytes",
 			"min-free: 512B":           "",
 			"min-free: 1048576":        "",
 			"remove-dead-after: never": "",
@@ -78,7 +77,7 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 		}
 
 		// These commands end after the warning, because they lack other flags.
-		for _, line := range []string{"serve --remove-dead-after 0", "backup --min-free 5"} {
+		for _, line := range []string{"serve --remove-dead-after 0", "serve --min-free 0"} {
 			if _, _, said := p.run(t.Context(), strings.Fields(line)...); strings.Count(said, "WARNING") != 1 {
 				t.Errorf("dcann %s: %q: expected one warning", line, said)
 			}
@@ -98,14 +97,20 @@ func TestSubmitRefusesHugeFileUnread(t *testing.T) {
 	})
 }
 
-func TestConfigCheckWarnsOfAmbiguousRate(t *testing.T) {
+func TestAmbiguousNumberIsRejected(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 		p.writeFile("trust.txt", p.runLine("trust")+"\n")
 
-		file := writeGateSettings(p, "trust: trust.txt\nrequests-per-second: 10.000")
-		p.resultOf("config check %s", file).expect(program.ExitOK, "good for a gate", "10.000 is read as 10")
+		check := func(setting string) commandResult {
+			return p.resultOf("config check %s", writeGateSettings(p, "trust: trust.txt\n"+setting))
+		}
+		check("requests-per-second: 10.000").expect(program.ExitUsage, "write 10000 if the dot separates thousands, or else 10")
+		check("requests-per-second: 1.125").expect(program.ExitUsage, "write 1125 ", "or else 1.1250")
+		check("requests-per-second: 1.1250").expect(program.ExitOK, "good for a gate")
+		check("min-free: 512").expect(program.ExitUsage, "512MiB", "512B")
+		p.resultOf("backup --min-free 5").expect(program.ExitUsage, "5MiB", "5B")
 	})
 }
 

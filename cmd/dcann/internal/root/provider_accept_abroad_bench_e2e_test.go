@@ -57,9 +57,9 @@ func BenchmarkAcceptAbroad(b *testing.B) {
 			}))
 			defer counter.Close()
 
-			l.runLine("strand accept --registry %s --key sign.pem --id shop %s", counter.URL, list)
+			l.runLine("strand accept --any-path --registry %s --key sign.pem --id shop %s", counter.URL, list)
 			each := float64(sent.Swap(0)) / float64(strands)
-			l.runLine("strand accept --registry %s --key sign.pem --id shop %s", counter.URL, list)
+			l.runLine("strand accept --any-path --registry %s --key sign.pem --id shop %s", counter.URL, list)
 
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(each, "B/acceptance")

@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/internal/program"
 )
@@ -34,33 +33,30 @@ func TestOrgUpdateProbesNewFirstEndpoint(t *testing.T) {
 			{"https://vault.example/", "!" + noResponse},
 			{"https://vault.example.org/", "!" + noResponse},
 		} {
-			p.runLine("org update DID --key ./owner.pem --endpoint "+c.endpoints).expect(program.ExitOK, c.says)
+			p.runLine("org update DID --yes --key ./owner.pem --endpoint "+c.endpoints).expect(program.ExitOK, c.says)
 		}
 
 		p.runLine("org update DID --unsigned ./closed.json --endpoint "+closed).expect(program.ExitOK, noResponse)
 		p.runLine("org update DID --unsigned ./gate.json --endpoint "+gate).expect(program.ExitOK, "!"+noResponse)
-		p.runLine("sign --key ./owner.pem --out ./gate.txt ./gate.json").expect(program.ExitOK)
+		p.runLine("sign --yes --key ./owner.pem --out ./gate.txt ./gate.json").expect(program.ExitOK)
 		if got := requests.Load(); got != 2 {
 			t.Errorf("the gate got %d requests, want one for each update that has put it first", got)
 		}
 	})
 }
 
-func TestTerminalHasTimeToStopUnreachableEndpoint(t *testing.T) {
+// The update removes no endpoint, so only the probe makes it a loss.
+func TestUnreachableEndpointNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
-		const update = "org update DID --key ./owner.pem --endpoint http://localhost:1/"
+		const update = "org update DID --key ./owner.pem --endpoint http://localhost:1/,https://a.example/,https://b.example/"
 
-		result, _ := p.atTerminal(5*time.Second, update)
-		result.expect(program.ExitUsage, noResponse, "nothing was changed")
+		p.runLine(update).expect(program.ExitUsage, noResponse, "add --yes", "!removed")
+		p.atTerminal("no", update).expect(program.ExitRefused, noResponse, "you said no")
+		p.runLine("org show DID").expect(program.ExitOK, "!localhost:1")
 
-		for line, waits := range map[string]bool{update: true, update + "v2/ --yes": false} {
-			result, took := p.atTerminal(time.Minute, line)
-			result.expect(program.ExitOK, noResponse)
-			if waited := took >= 10*time.Second; waited != waits {
-				t.Errorf("dcann %s took %v: expected a wait: %t", line, took, waits)
-			}
-		}
+		p.atTerminal("yes", update).expect(program.ExitOK, noResponse)
+		p.runLine("org show DID").expect(program.ExitOK, "localhost:1")
 	})
 }
 

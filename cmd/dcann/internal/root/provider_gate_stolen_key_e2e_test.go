@@ -112,7 +112,7 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	// The provider declares its key stolen, so both strands lose their endpoint.
 	next := f.orgAdmin.file("next")
 	f.orgAdmin.mustRun("key", "new", "--out", next)
-	f.orgAdmin.mustRun("org", "update", "--key", f.orgAdmin.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
+	f.orgAdmin.mustRun("org", "update", "--yes", "--key", f.orgAdmin.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
 	awaitEndpoints(atHome, 0)
 	awaitEndpoints(abroad, 0)
 

@@ -29,7 +29,7 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		id := regexp.MustCompile(`its id is (\w+)`).FindStringSubmatch(f.expectGate(program.ExitOK, "", "invite"))[1]
 		f.expectGate(program.ExitOK, "cancelled", "invitation", "cancel", id)
 		f.expectGate(program.ExitRefused, "no invitation has this id", "invitation", "cancel", id)
-		code, _, _ := strings.Cut(f.expectGate(program.ExitOK, "", "invite", "--label", "=Anna Berg", "--plan", "@plus", "--quota", "5"), "\n")
+		code, _, _ := strings.Cut(f.expectGate(program.ExitOK, "", "invite", "--label", "=Anna Berg", "--plan", "@plus", "--quota", "5B"), "\n")
 		c := f.onboardAlice(code)
 		f.expectGate(program.ExitOK, "by "+alice, "invitation", "list")
 		f.expectGate(program.ExitOK, ",'=Anna Berg,'@plus,5,,redeemed,", "invitation", "list", "-o", "csv")

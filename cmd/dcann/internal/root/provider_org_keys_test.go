@@ -19,14 +19,14 @@ func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 		p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
 		id := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
-		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
+		p.mustRun("strand", "accept", "--any-path", "--key", p.file("old.pem"), "--id", "p", id)
 
 		for _, step := range []struct{ flag, value, want string }{
 			{"--replace", p.file("new.pem"), "https://vault.example/p/"},
 			{"--remove", "sign-1", "https://vault.example/p/"},
 			{"--stolen", "sign-1", "not-accepted"},
 		} {
-			p.mustRun("org", "update", "--key", p.file("owner.pem"), step.flag, step.value, vault)
+			p.mustRun("org", "update", "--yes", "--key", p.file("owner.pem"), step.flag, step.value, vault)
 			if out := p.mustRun("resolve", id); !strings.Contains(out, step.want) {
 				t.Errorf("after %s: expected %s in %s", step.flag, step.want, out)
 			}
@@ -57,9 +57,9 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 			"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
 
 		// This is the operation that the recovery undoes: the phone's key drops the stronger one.
-		p.mustRun("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
+		p.mustRun("passport", "rotate", "--yes", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
 
-		recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
+		recovery := []string{"passport", "recover", "--yes", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
 		if code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-7")...); code != program.ExitUsage {
 			t.Errorf("removing an unknown key: exit code %d, %s: expected a usage error", code, output)
 		}
@@ -77,7 +77,7 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 func TestStolenFlagRejectsInvalidTime(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
-		runAt(t, "", "org", "update", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
+		runAt(t, "", "org", "update", "--yes", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
 			expect(program.ExitUsage, "expected ID=TIME")
 	}
 }

@@ -24,13 +24,13 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 			{"./e", "--name Other", "not active until the new identity is accredited"},
 		} {
 			// A text after "!" must be absent. The registry refuses the direct update, so that the offline steps can make it.
-			preview := []string{c.want, "WARNING: to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
+			preview := []string{c.want, "to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
 			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
-			p.runLine("org update DID --key ./owner.pem "+c.flags).expect(program.ExitRefused, preview...)
+			p.runLine("org update DID --yes --key ./owner.pem "+c.flags).expect(program.ExitRefused, preview...)
 			p.interceptPosts(nil)
 
 			p.runLine("org update DID --unsigned "+c.file+" "+c.flags).expect(program.ExitOK, preview...)
-			p.runLine("sign --key ./owner.pem --out "+c.file+".signed "+c.file).expect(program.ExitOK, preview...)
+			p.runLine("sign --yes --key ./owner.pem --out "+c.file+".signed "+c.file).expect(program.ExitOK, preview...)
 			p.runLine("submit "+c.file+".signed").expect(program.ExitOK, c.want)
 			p.runLine("org history DID").expect(program.ExitOK, c.want, "!retired")
 		}
@@ -49,13 +49,13 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		customer := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")
-		p.runLine("strand accept --key ./old.pem --id p " + customer).expect(program.ExitOK)
+		p.runLine("strand accept --any-path --key ./old.pem --id p " + customer).expect(program.ExitOK)
 
 		// --send-in dates the signature ahead. The registry refuses nine minutes, and accepts five.
-		p.runLine("sign --key ./owner.pem --send-in 9m --out ./later ./change").expect(program.ExitOK)
+		p.runLine("sign --yes --key ./owner.pem --send-in 9m --out ./later ./change").expect(program.ExitOK)
 		p.runLine("submit ./later").expect(program.ExitRefused, "too early")
 
-		p.runLine("sign --key ./owner.pem --send-in 5m --out ./signed ./change").expect(program.ExitOK, "key sign-1 retired", "!stolen")
+		p.runLine("sign --yes --key ./owner.pem --send-in 5m --out ./signed ./change").expect(program.ExitOK, "key sign-1 retired", "!stolen")
 		p.runLine("submit ./signed").expect(program.ExitOK)
 		p.runLine("resolve "+customer).expect(program.ExitOK, "https://a.example/p/")
 		p.runLine("org history DID").expect(program.ExitOK, "key sign-1 retired", "!stolen")

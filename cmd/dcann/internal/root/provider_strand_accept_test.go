@@ -68,6 +68,8 @@ func TestStrandAcceptChecksPath(t *testing.T) {
 		} {
 			v.expectExit(program.ExitRefused, `has the path "s/1", not "s/2"`, v.strand("accept", append(named, "--path=s/2")...)...)
 			v.expectExit(program.ExitRefused, "is empty", v.strand("accept", append(named, "--path=")...)...)
+			v.expectExit(program.ExitUsage, "add --any-path", v.strand("accept", named...)...)
+			v.expectExit(program.ExitUsage, "only one of them", v.strand("accept", append(named, "--path=s/1", "--any-path")...)...)
 			v.expectAcceptances(accepted)
 			v.expectExit(program.ExitOK, "has the path s/1", v.strand("accept", append(named, "--path=/s/1/")...)...)
 			accepted++
@@ -75,10 +77,10 @@ func TestStrandAcceptChecksPath(t *testing.T) {
 
 		digest := "--strand=" + private.Digest
 		v.expectExit(program.ExitRefused, "is unknown", v.strand("accept", private.ID, digest, "--path=s/1")...)
-		v.expectExit(program.ExitUsage, "whole disclosure", v.strand("accept", private.ID, "--strand="+private.Disclosure[:80])...)
+		v.expectExit(program.ExitUsage, "whole disclosure", v.strand("accept", "--any-path", private.ID, "--strand="+private.Disclosure[:80])...)
 		v.expectExit(program.ExitRefused, "not-found", v.strand("accept", public.ID, "--strand="+private.Disclosure, "--path=s/1")...)
 		v.expectAcceptances(accepted)
-		v.expectExit(program.ExitOK, "WARNING: the strand's path is unknown", v.strand("accept", private.ID, digest)...)
+		v.expectExit(program.ExitOK, "has accepted", v.strand("accept", "--any-path", private.ID, digest)...)
 	})
 }
 
@@ -102,6 +104,7 @@ func TestStrandAcceptListChecksPaths(t *testing.T) {
 		list := v.writeFile("list.csv", text)
 
 		v.expectExit(program.ExitUsage, "--path-column", v.strand("accept", list, "--path=s/1")...)
+		v.expectExit(program.ExitUsage, "add --any-path", v.strand("accept", list)...)
 		v.expectExit(program.ExitUsage, "no such column", v.strand("accept", list, "--path-column=path")...)
 		code, stdout, stderr := v.run(t.Context(), v.strand("accept", list, "--path-column=folder", "-o", "csv")...)
 		answers := strings.Split(stdout, "\n")[1:]
@@ -126,9 +129,9 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 		list := v.writeFile("list.csv", fmt.Sprintf("passport,strand\n%s,shop\n%s,%s\n%s,%s\n",
 			byName.ID, byDigest.ID, byDigest.Digest, private.ID, private.Disclosure))
 
-		accept := v.strand("accept", list)
+		accept := v.strand("accept", "--any-path", list)
 		first := v.mustRun(accept...)
-		v.expectResult(program.ExitOK, first, v.strand("accept", list)...)
+		v.expectResult(program.ExitOK, first, v.strand("accept", "--any-path", list)...)
 		v.expectAcceptances(3)
 
 		// The second withdrawal follows a seal so closely that it is not yet published when the list begins.
@@ -140,9 +143,9 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 
 		// The statements of a stolen key are void.
 		v.mustRun("key", "new", "--out", v.file("next"))
-		v.mustRun("org", "update", "--key", v.file("Vault"), "--stolen", "sign-1", "--sign-key", v.file("next"), v.id)
-		v.expectExit(program.ExitRefused, "3 of 3", v.strand("accept", list)...)
-		v.mustRun(v.strand("accept", list, "--key", v.file("next"))...)
+		v.mustRun("org", "update", "--yes", "--key", v.file("Vault"), "--stolen", "sign-1", "--sign-key", v.file("next"), v.id)
+		v.expectExit(program.ExitRefused, "3 of 3", v.strand("accept", "--any-path", list)...)
+		v.mustRun(v.strand("accept", "--any-path", list, "--key", v.file("next"))...)
 		v.expectAcceptances(8)
 	})
 }
@@ -154,11 +157,11 @@ func TestStrandLimitFailsOnlyItsRow(t *testing.T) {
 		other := v.customer("public", "s/2")
 		text := fmt.Sprintf("passport,strand\n%s,%s\n", repeated.ID, repeated.Digest)
 		for range 30 {
-			v.expectExit(program.ExitOK, "unknown path", v.strand("accept", v.writeFile("list.csv", text))...)
+			v.expectExit(program.ExitOK, "", v.strand("accept", "--any-path", v.writeFile("list.csv", text))...)
 		}
 
 		list := v.writeFile("list.csv", text+other.ID+",shop\n")
-		v.expectExit(program.ExitRefused, "1 of 2 identifiers were not accepted: 1 quota", v.strand("accept", list)...)
+		v.expectExit(program.ExitRefused, "1 of 2 identifiers were not accepted: 1 quota", v.strand("accept", "--any-path", list)...)
 		v.expectAcceptances(31)
 		v.mustRun(v.strand("withdraw", list)...)
 	})
@@ -169,7 +172,7 @@ func TestOrgUpdateWarnsIfFirstEndpointIsNoGate(t *testing.T) {
 		const webDAV = "urn:ietf:rfc:4918=https://dav.example/"
 		v := newGatelessVault(t)
 		for endpoints, want := range map[string]bool{webDAV + ",https://a.example/": true, "https://a.example/," + webDAV: false} {
-			code, _, stderr := v.run(t.Context(), "org", "update", "--key", v.file("Vault"), "--endpoint", endpoints, v.id)
+			code, _, stderr := v.run(t.Context(), "org", "update", "--yes", "--key", v.file("Vault"), "--endpoint", endpoints, v.id)
 			if code != program.ExitOK || strings.Contains(stderr, "name its URL first") != want {
 				t.Errorf("--endpoint %s: exit code %d, %s: want a warning: %t", endpoints, code, stderr, want)
 			}

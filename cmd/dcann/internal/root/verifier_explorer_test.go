@@ -21,7 +21,7 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 
 		// Operation 1 retires the provider's first key, sign-1. Operation 2 declares its replacement, sign-2, stolen.
 		p.runLine("org update DID --key ./owner.pem --replace ./new.pem").expect(program.ExitOK)
-		p.runLine("org update DID --key ./owner.pem --stolen sign-2").expect(program.ExitOK)
+		p.runLine("org update DID --yes --key ./owner.pem --stolen sign-2").expect(program.ExitOK)
 
 		// This provider is never accredited.
 		impostor := p.mustRun("org", "create", "--rotation", p.file("new.pem"), "--name", "Vault Impostor",
@@ -73,7 +73,7 @@ func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Tax Office")
 		decide := func(status, reason string) {
-			a.mustRun("org", "status", "--accreditation-key", a.key, "--status", status, "--reason", reason, id)
+			a.mustRun("org", "status", "--yes", "--accreditation-key", a.key, "--status", status, "--reason", reason, id)
 		}
 		expect := func(want ...string) {
 			t.Helper()

@@ -70,10 +70,10 @@ func TestVerifyGrantOffline(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		verify(prove(alice), file).expect(program.ExitOK, "WARNING    the key grant-1 was retired")
 		verify(bundle, sign("grant.pem", time.Now())).expect(program.ExitRefused, "key-gone", "was retired")
-		p.mustRun("passport", "update", "--key", p.file("owner.pem"), "--remove", "grant-1", alice)
+		p.mustRun("passport", "update", "--yes", "--key", p.file("owner.pem"), "--remove", "grant-1", alice)
 		verify(prove(alice), file).expect(program.ExitRefused, "key-gone", "lists no grant key")
 
-		p.mustRun("passport", "deactivate", "--key", p.file("owner.pem"), alice)
+		p.mustRun("passport", "deactivate", "--yes", "--key", p.file("owner.pem"), alice)
 		verify(prove(alice), file).expect(program.ExitRefused, "passport-inactive", "is deactivated")
 	})
 }

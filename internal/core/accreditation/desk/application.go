@@ -23,8 +23,14 @@ type view struct {
 	List    listStatus // of the list in which look-alikes were searched
 	Problem string     // why the clerk's decision is not saved
 	Typed   string     // her note, in that case
-	Sold    bool
+	Owner   string     // the answer to the question about the owner, in that case
 }
+
+// The answers to the question whether the owner is the same.
+const (
+	sameOwner = "same"
+	newOwner  = "new"
+)
 
 // Read names the application as it is shown. The form sends it back.
 func (v view) Read() string { return digest(v.Head, v.Standing) }
@@ -93,14 +99,14 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 
 	verdict := accreditation.Verdict(r.FormValue("verdict"))
 	v.Typed = text
-	v.Sold = r.FormValue("sold") != "" && v.Asked.MayBeSold()
+	v.Owner = r.FormValue("owner")
 	v.Problem = v.refuse(verdict, r.PostForm)
 	if v.Problem != "" {
 		return show(w, http.StatusConflict, "application", v.Name, v)
 	}
 
 	var epoch uint64
-	if v.Sold {
+	if v.Owner == newOwner && v.Asked.MayBeSold() {
 		epoch = v.Standing.Epoch + 1
 	}
 	n := note{Decision: v.Asked.Decide(verdict, epoch, v.Warnings()), Head: v.Head, At: d.now(), Uses: v.Uses}
@@ -133,6 +139,8 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 		return "List the documents you need in the note."
 	case approved && deceptive != nil:
 		return "This application cannot be approved: " + deceptive.Error()
+	case approved && v.Asked.MayBeSold() && v.Owner != sameOwner && v.Owner != newOwner:
+		return "Say whether the organisation has the same owner."
 	case approved && len(v.Warnings()) > 0 && form.Get("warned") != v.Warned():
 		return "Review each warning, then tick the box."
 	}

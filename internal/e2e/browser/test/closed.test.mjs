@@ -28,7 +28,7 @@ test('she reaches her files at a provider that has closed its record, and stores
   await addFolder(phone, 'Purchases')
   await upload(phone, ['a.txt', 'hello'])
 
-  await dcann(`org deactivate --key ${vault.rotation} ${vault.id}`)
+  await dcann(`org deactivate --yes --key ${vault.rotation} ${vault.id}`)
   await until('the host to drop the vault', async () => {
     if (await isListed()) return false
     const record = await fetchFromHost(`/v1/records/${vault.id}`)

@@ -18,7 +18,7 @@ test("a company's screen shows its accreditation, and its website only to its cu
 
   /** Opens the company's screen in a new session, once the wallet's host has seen a status. */
   async function openAfter(statusFlags, hasStatus) {
-    await dcann(`org status --accreditation-key xz/accreditation.pem ${statusFlags} ${company.id}`)
+    await dcann(`org status --yes --accreditation-key xz/accreditation.pem ${statusFlags} ${company.id}`)
     const host = testbed.wallet.url.replace('dcann-wallet.', '')
     await until('the host to see the status', async () => {
       const response = await fetch(`${host}/v1/records/${company.id}`)

@@ -165,7 +165,7 @@ test(
     const decisions = await download('Download the decisions')
 
     // One applicant changes its name after the approval. Signing works offline, and submitting twice is harmless.
-    await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']])
+    await dcann(['org', 'update', '--yes', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']])
     const signed = await dcann(
       ['sign', '--key', 'clerks/accreditation.pem', '--out', 'decided.json', decisions],
       `http://127.0.0.1:${closedPort}`,

@@ -326,7 +326,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
 
   // Budget App shares the shop's domain. Suspend it afterwards, so that later journeys find only the shop there.
   t.after(() =>
-    dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`),
+    dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone --yes ${company.id}`),
   )
   const phone = await newPhone({ synced: true })
   const now = Math.floor(Date.now() / 1000)
@@ -416,7 +416,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
     restartWithFlags(t, testbed.vault, '--price', '1 EUR/month'),
   ])
   t.after(() =>
-    dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`),
+    dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone --yes ${company.id}`),
   )
 
   // The vault is unreachable at first, so its price is unknown. The first Yes must stop and show it.

@@ -207,7 +207,8 @@ func (o *initOptions) register(ctx context.Context, issuer string, uses []regist
 		return "", err
 	}
 
-	result, err := signing.Create(ctx, o.session, r, []string{o.rotation}, "", "", nil)
+	prompt := signing.NewPrompt(o.session)
+	result, err := signing.Create(ctx, &prompt, r, []string{o.rotation}, "", "", nil)
 	return result.ID, err
 }
 

@@ -57,6 +57,8 @@ type Item struct {
 	ID   registry.ID
 	Err  error // why text is no identifier
 
+	Header []string // of the row's list; nil if that has none, or for an argument
+
 	column int // of the identifier
 }
 
@@ -69,7 +71,7 @@ func newItem(row table.Row, column int) Item {
 	if err == nil {
 		text = string(id)
 	}
-	return Item{row, text, id, err, column}
+	return Item{Row: row, Text: text, ID: id, Err: err, column: column}
 }
 
 // Reader reads the items that the arguments of a command name, one after the other. An identifier among the arguments
@@ -190,7 +192,9 @@ func (l *Reader) Next() (Item, error) {
 			var row table.Row
 			if row, err = l.Table.Next(); err == nil {
 				l.line = l.offset + row.Line
-				return newItem(table.Row{Line: l.line, Cells: row.Cells}, l.Table.Key), nil
+				item := newItem(table.Row{Line: l.line, Cells: row.Cells}, l.Table.Key)
+				item.Header = l.Table.Header.Cells
+				return item, nil
 			}
 			l.ended = true
 			l.line = l.offset + l.Table.Lines()

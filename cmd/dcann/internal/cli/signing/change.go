@@ -120,10 +120,14 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
 		e = at.Inventory.Would(d.Content)
 	}
-	if err := c.Approve(ctx, e); err != nil {
+	if c.hasApproved(e) {
+		return nil
+	}
+
+	if _, err := c.WarnOfOutage(ctx, at.Client, at.Inventory.History, d.Content, HandIn); err != nil {
 		return err
 	}
-	return c.PauseBeforeOutage(ctx, at.Client, at.Inventory.History, d.Content, HandIn)
+	return c.Approve(ctx, e)
 }
 
 // writeUnsigned writes the operation that next drafts to a file for dcann sign, and sends nothing.
@@ -161,8 +165,13 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	}
 
 	d.Iat = at.IssuedAt
-	const warn = true // no prompt follows
-	sayEffects(s, at.Inventory.Would(d.Content), warn)
+	for _, effect := range at.Inventory.Would(d.Content) {
+		if effect.Loss { // no prompt follows
+			s.Say("WARNING: to be signed: %s", effect.Text)
+		} else {
+			s.Say("to be signed: %s", effect.Text)
+		}
+	}
 	if err := inventory.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}

@@ -15,8 +15,9 @@ import (
 // Create signs and submits the create operation of record. It pads a passport with decoys. Without country it
 // uses the registry's country. An organisation without a jurisdiction gets the same country. An organisation that
 // was registered with the same record before is not registered again: the result is then the first one.
-func Create(ctx context.Context, s *program.Session, record *registry.Record, rotate []string, keyFile, country string,
+func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
+	s := p.Session
 	keys, strongest, err := s.Keyring().Rotation(rotate)
 	if err != nil {
 		return client.Result{}, err
@@ -35,7 +36,7 @@ func Create(ctx context.Context, s *program.Session, record *registry.Record, ro
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
 		for _, d := range disclosures {
-			if err := CheckProvider(ctx, s, at, d.Strand.Provider); err != nil {
+			if err := p.CheckProvider(ctx, at, d.Strand.Provider); err != nil {
 				return wallet.Letter{}, err
 			}
 		}
@@ -70,23 +71,34 @@ func Create(ctx context.Context, s *program.Session, record *registry.Record, ro
 	return result, err
 }
 
-// CheckProvider asks the registry whether id is a provider. Nobody could accept a strand whose provider is
-// mistyped. It only warns, because a provider may register later, or in a country to which the registry cannot
-// refer (DESIGN 14).
-func CheckProvider(ctx context.Context, s *program.Session, at Context, id registry.ID) error {
+// StrandYesHelp is the help of --yes for a command that adds a strand.
+const StrandYesHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
+
+// CheckProvider refuses an id that is no provider, because nobody could accept a strand whose provider is mistyped. With --yes it
+// only warns, because a provider may register later. A provider in a country to which the registry cannot refer is allowed
+// (DESIGN 14).
+func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) error {
+	var problem string
 	r, err := at.Record(ctx, id)
 	switch {
 	case registry.KindOf(err) == registry.Misdirected:
-		s.Say("provider %s is in another country, which this registry cannot look up yet, "+
+		p.Session.Say("provider %s is in another country, which this registry cannot look up yet, "+
 			"so it was not checked whether the provider exists", id)
+		return nil
 	case registry.KindOf(err) == registry.NotFound:
-		s.Say("WARNING: --provider %s is not known to the registry, so the strand will not resolve: "+
-			"see dcann org list --role provider", id)
+		problem = "is not known to the registry"
 	case err != nil:
 		return fmt.Errorf("--provider: %w", err)
 	case !slices.Contains(render.Shown(r).Roles, string(registry.RoleProvider)):
-		s.Say("WARNING: --provider %s is not an organisation with the role provider, so the strand will not resolve: "+
-			"see dcann org list --role provider", id)
+		problem = "is not an organisation with the role provider"
+	default:
+		return nil
 	}
+
+	if !p.Yes {
+		return program.Usagef("--provider %s %s, so the strand would not resolve, and nothing was signed: "+
+			"see dcann org list --role provider. If it will become a provider later, add --yes", id, problem)
+	}
+	p.Session.Say("WARNING: --provider %s %s, so the strand will not resolve: see dcann org list --role provider", id, problem)
 	return nil
 }

@@ -28,20 +28,19 @@ func IsActive(ctx context.Context, c *client.Client, id registry.ID) (bool, erro
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// PauseBeforeOutage gives the user at a terminal time to stop an update that makes an active organisation pending. It pauses at
-// most once. gentler says how to avoid the outage.
-func (p *Prompt) PauseBeforeOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
-	gentler string) error {
-	if p.paused || !p.Session.Interactive() || !ChangesIdentity(history, next) {
-		return nil
+// WarnOfOutage calls Warn if next makes an active organisation pending, and reports whether it does. gentler says how to avoid the
+// outage.
+func (p *Prompt) WarnOfOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
+	gentler string) (bool, error) {
+	if !ChangesIdentity(history, next) {
+		return false, nil
 	}
-
 	if active, err := IsActive(ctx, c, history.Lineage().ID); err != nil || !active {
-		return err
+		return false, err
 	}
 
-	p.paused = true
-	return p.Pause(ctx, "this ends the organisation's accreditation until the registry's operator approves the new details. "+
+	p.Warn("this ends the organisation's accreditation until the registry's operator approves the new details. "+
 		"Meanwhile its customers' vaults cannot be found, and its grants and attestations do not count",
 		"to avoid that outage, "+gentler)
+	return true, nil
 }

@@ -3,6 +3,7 @@ package signing
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -154,14 +155,19 @@ func Wallet(s *program.Session) *wallet.Wallet {
 	}
 }
 
-// unkept handles a granted strand that cannot be saved in the wallet directory. With --wallet, that is an error.
-// Otherwise the strand is sent, with a warning.
+// unkept refuses to send a granted strand that cannot be saved in the wallet directory. With --yes, and without --wallet, the strand
+// is sent with a warning.
 func unkept(s *program.Session, d registry.Disclosure, cause error) error {
-	if s.Command.Flags().Changed("wallet") {
-		return program.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
-			"name another directory with --wallet",
-			d.Strand.ID, cause)
+	flags := s.Command.Flags()
+	refusal := program.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
+		"name another directory with --wallet", d.Strand.ID, cause)
+	if flags.Changed("wallet") {
+		return refusal
 	}
+	if yes, _ := flags.GetBool("yes"); !yes {
+		return fmt.Errorf("%w, or add --yes to send it unsaved", refusal)
+	}
+
 	s.Say("WARNING: strand %s was not saved on this machine (%v). Note its digest, %s: you need it to remove the strand. "+
 		"Next time, name a wallet directory with --wallet", d.Strand.ID, cause, d.Digest)
 	return nil

@@ -89,11 +89,13 @@ UPDATE is a signed update file, which lets an organisation change its name, LEI,
 or domain without an outage. The checks then apply to the new details. This command, or
 dcann submit, waits until the update's signed time, and then sends it together with your approval.
 
+` + ownerHelp + `
+
 ` + lists.Help + `
 
-From a list, the command accredits the pending organisations that pass the check. If the list has
-the "head" column from dcann org queue, with or without its heading, applications that have changed
-since are rejected. The exit code is 1 if any is rejected.`,
+From a list, the command accredits the pending organisations that pass the check. It rejects one
+whose owner may have changed. A row from dcann org queue is rejected if the record has changed since
+the export, or if the row has lost its "head" cell. The exit code is 1 if any is rejected.`,
 		Example: `  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…
   dcann org accredit --unsigned decisions.json update.txt
   dcann org queue -o csv > queue.csv
@@ -123,8 +125,8 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	switch {
 	case (o.keyFile == "") == (o.unsigned == ""):
 		return program.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
-	case o.epoch != 0 && !one:
-		return program.Usagef("--epoch is for one organisation, not for a list")
+	case (o.epoch != 0 || o.sameOwner) && !one:
+		return program.Usagef("--epoch and --same-owner are for one organisation, not for a list")
 	}
 	if err := cli.CheckNewFile(o.unsigned); err != nil {
 		return program.Usagef("--unsigned: %w", err)
@@ -237,6 +239,10 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	}
 	for _, warning := range e.Warnings() {
 		s.Say("WARNING: %s", warning)
+	}
+
+	if err := o.checkOwner(asked); err != nil {
+		return d, err
 	}
 
 	d = asked.Decide(accreditation.Approved, o.epoch, e.Warnings())

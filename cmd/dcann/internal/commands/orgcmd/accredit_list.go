@@ -6,14 +6,11 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/internal/core/accreditation"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
@@ -24,6 +21,7 @@ import (
 type applicant struct {
 	accreditation.Outcome          // has a Result once nothing is left to do
 	heads                 []string // see reviewedHeads
+	lostHead              bool
 	asked                 *accreditation.Application
 	entry                 *accreditation.Entry
 }
@@ -36,15 +34,6 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 	}
 	defer l.Close()
 
-	var columns []string
-	if l.Table != nil {
-		columns = l.Table.Header.Cells
-	}
-	if slices.Contains(columns, accreditation.DecisionColumn) { // it also has undecided rows, and does not tell of a sale
-		return nil, program.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
-			"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
-	}
-
 	seen := map[registry.ID]bool{}
 	for {
 		item, err := l.Next()
@@ -55,52 +44,18 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 			return nil, program.Usage(err)
 		case item.Err != nil:
 			return nil, program.Usagef("line %d: %w", item.Line, item.Err)
+		case slices.Contains(item.Header, accreditation.DecisionColumn): // it also has undecided rows, and does not tell of a sale
+			return nil, program.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
+				"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 		case seen[item.ID]:
 			continue
 		}
 
-		all = append(all, &applicant{Outcome: accreditation.Outcome{ID: item.ID}, heads: reviewedHeads(columns, item.Row)})
+		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
+		a.heads, a.lostHead = reviewedHeads(item.Header, item.Row)
+		all = append(all, a)
 		seen[item.ID] = true
 	}
-}
-
-// reviewedHeads returns the cells of a row that name the version of the record which was reviewed. Each must equal the current head.
-//
-// Without the heading, that is every cell with the form of an operation's ID. One match would not be enough: the contact is the
-// applicant's own text, and can be the ID of a change that it has signed in advance.
-func reviewedHeads(columns []string, row table.Row) (heads []string) {
-	headed := headColumn(columns, row)
-	for i := range row.Cells {
-		cell := table.Value(row.Cell(i))
-		op, err := input.OpID(cell)
-		switch {
-		case headed >= 0 && i != headed, cell == "":
-		case err == nil:
-			heads = append(heads, string(op))
-		case i == headed: // a damaged head matches no record
-			heads = append(heads, cell)
-		}
-	}
-	return heads
-}
-
-// opIDPrefix begins the ID of every operation.
-const opIDPrefix = "bciq"
-
-// headColumn returns the index of the column that is headed as the queue's head, or -1. Another spelling counts only if the cell
-// begins like an operation's ID, because an operator's own column "Head" may name a person.
-func headColumn(columns []string, row table.Row) int {
-	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
-		return i
-	}
-
-	for i, heading := range columns {
-		cell := strings.ToLower(table.Value(row.Cell(i)))
-		if strings.EqualFold(input.Trim(heading), accreditation.HeadColumn) && strings.HasPrefix(cell, opIDPrefix) {
-			return i
-		}
-	}
-	return -1
 }
 
 // fetch reads the application. It returns an error only if the registry does not answer.
@@ -122,6 +77,9 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
+	case a.lostHead:
+		a.Fail(errors.New("the row has lost its head cell, so the record may have changed since the list was made: " +
+			"export the queue again, and keep that column"))
 	case slices.ContainsFunc(a.heads, func(head string) bool { return head != string(a.entry.Head) }):
 		a.Fail(errors.New("the organisation's record has changed since the list was made: " +
 			"review the current record before you accredit it"))

@@ -59,7 +59,8 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 
-	result, err := signing.Create(ctx, s, record, opts.rotation, opts.keyFile, "", nil)
+	prompt := signing.NewPrompt(s)
+	result, err := signing.Create(ctx, &prompt, record, opts.rotation, opts.keyFile, "", nil)
 	if err != nil {
 		return err
 	}

@@ -32,6 +32,7 @@ type statusOptions struct {
 	organisation            string // the identifier, as typed
 	keyFile, status, reason string
 	epoch                   uint64
+	sameOwner               bool
 
 	confirmed string // the details that the status confirms, if they were not shown before
 }
@@ -40,6 +41,24 @@ func (o *statusOptions) add(f *pflag.FlagSet) {
 	f.StringVar(&o.keyFile, "accreditation-key", "", "the registry's accreditation key file")
 	f.StringVar(&o.reason, "reason", "", "reason for the decision; this is public")
 	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged; initially 1)")
+	f.BoolVar(&o.sameOwner, "same-owner", false, "the owner is the same despite a new name, LEI or jurisdiction, so its grants continue")
+}
+
+const ownerHelp = `If the name, LEI or jurisdiction has changed, you must say whether the owner is the same. Pass
+--same-owner if it is. After a sale or a merger, raise --epoch, which permanently ends the
+organisation's grants.`
+
+// checkOwner refuses to accredit an organisation that may have been sold, unless the flags say who owns it.
+func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
+	epoch := max(1, asked.Standing.Epoch)
+	switch {
+	case o.sameOwner && o.epoch > epoch:
+		return program.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them", epoch, o.epoch)
+	case o.sameOwner || o.epoch != 0 || !asked.MayBeSold():
+		return nil
+	}
+	return fmt.Errorf("%s, so nothing is signed until you say whether its owner is the same: accredit it individually with --same-owner, "+
+		"or after a sale with --epoch %d, which permanently ends its grants", asked.SaleSigns(), epoch+1)
 }
 
 func newStatusCommand(s *program.Session) *cobra.Command {
@@ -47,18 +66,17 @@ func newStatusCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status --accreditation-key FILE --status declined|suspended|revoked|active DID",
 		Short: "decline, suspend or revoke an organisation, as the registry's operator",
-		Long: `Suspends, revokes or declines an organisation. A revocation is permanent, so in a terminal the
-command waits ten seconds for Ctrl-C. A suspension has the same effect, but can be lifted.
+		Long: `Suspends, revokes or declines an organisation. A revocation is permanent. A suspension has the same
+effect, but can be lifted. Both prompt in a terminal, and need --yes elsewhere, as does a new epoch.
 
 --status declined rejects a first application, as a suspension whose public reason starts with
 "declined". The applicant returns to dcann org queue when it changes its record.
 
 To accredit an organisation or lift a suspension, the usual command is dcann org accredit. --status
-active also accredits, but skips the domain check and the prompt. It approves and prints the
+active also accredits, but skips the domain check and the review. It approves and prints the
 record's current name, LEI, jurisdiction, roles, domain and uses.
 
-Raise --epoch when the legal identity changes, as in a merger or a sale. Grants to the old identity
-do not carry over.`,
+` + ownerHelp,
 		Example: `  dcann org status --accreditation-key d/accreditation.pem --status suspended --reason "lost data" did:dcann:xz:b…
   dcann org status --accreditation-key d/accreditation.pem --status revoked did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
@@ -76,7 +94,7 @@ do not carry over.`,
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.status, "status", "", "active, suspended, revoked or declined")
-	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the ten-second wait before a revocation")
+	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, signing.YesHelp)
 	cli.Required(c, "accreditation-key", "status")
 	cli.Choices(c, "status", decisions...)
 	return c
@@ -137,18 +155,29 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		return wallet.Letter{}, err
 	}
 
-	if o.status == string(accreditation.Declined) {
+	declines := o.status == string(accreditation.Declined)
+	if declines {
 		if err := o.checkDecline(ctx, at.Client, id); err != nil {
 			return wallet.Letter{}, err
 		}
 		o.status = string(registry.OrgSuspended)
 		o.reason = decline.Reason(history.Lineage().Seq, o.reason)
 	}
-	if o.epoch == 0 {
-		if o.epoch, err = epochOf(ctx, at.Client, id); err != nil {
+	if o.status == string(registry.OrgActive) && accreditation.HadOtherIdentity(history) {
+		asked, err := accreditation.FetchApplication(ctx, at.Client, id)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		if err := o.checkOwner(asked); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
+
+	epoch, err := epochOf(ctx, at.Client, id)
+	if err != nil {
+		return wallet.Letter{}, err
+	}
+	o.epoch = cmp.Or(o.epoch, epoch, 1)
 	r := history.InForce()
 	if err := accreditation.CheckName(r.Name); err != nil && o.status == string(registry.OrgActive) {
 		return wallet.Letter{}, err
@@ -160,15 +189,32 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		s.Say("the organisation declares this use of data: %s", render.FormatUse(u))
 	}
 
-	if o.status == string(registry.OrgRevoked) {
-		err := o.prompt.Pause(ctx, "a revocation is final. The organisation must register anew, and its customers must move their "+
-			"strands and sign new grants", "to stop it in a way that can be undone, use --status suspended")
-		if err != nil {
+	if !declines && o.warnOfLoss(epoch) { // an applicant has nothing to lose
+		if err := o.prompt.ConfirmLoss(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
-		at.IssuedAt = max(at.IssuedAt, s.Clock()) // the registry refuses a status that is older than one from during the pause
+		at.IssuedAt = max(at.IssuedAt, s.Clock()) // the registry refuses a status that is older than one from during the prompt
 	}
 	return o.sign(at, id, history.Lineage().Head)
+}
+
+// warnOfLoss says whom the status cuts off, and reports whether it cuts anybody off. epoch is that of the registry.
+func (o *statusOptions) warnOfLoss(epoch uint64) bool {
+	endsGrants := epoch > 0 && o.epoch > epoch
+	if endsGrants {
+		o.session.Say("WARNING: the epoch rises to %d, which permanently ends all grants to the organisation", o.epoch)
+	}
+
+	switch registry.OrgStatus(o.status) {
+	case registry.OrgRevoked:
+		o.prompt.Warn("a revocation is final. The organisation must register anew, and its customers must move their "+
+			"strands and sign new grants", "to stop it in a way that can be undone, use --status suspended")
+	case registry.OrgSuspended:
+		o.session.Say("until the suspension is lifted, its customers' vaults cannot be found, and its grants and attestations do not count")
+	default:
+		return endsGrants
+	}
+	return true
 }
 
 // checkDecline refuses to decline anything but a first application.
@@ -195,14 +241,11 @@ func (o *statusOptions) sign(at signing.Context, id registry.ID, head registry.O
 	return wallet.Letter{ID: id, Op: registry.OpID(statement.Name()), Object: statement.Compact()}, err
 }
 
-// epochOf returns the epoch of an organisation's legal identity in the registry, or 1 if it has none yet.
+// epochOf returns the epoch of an organisation's legal identity in the registry, or 0 if it has none yet.
 func epochOf(ctx context.Context, c *client.Client, id registry.ID) (uint64, error) {
 	standing, err := c.Record(ctx, id)
-	if err != nil {
+	if err != nil || standing.Organisation == nil {
 		return 0, err
 	}
-	if o := standing.Organisation; o != nil && o.Epoch > 0 {
-		return o.Epoch, nil
-	}
-	return 1, nil
+	return standing.Organisation.Epoch, nil
 }

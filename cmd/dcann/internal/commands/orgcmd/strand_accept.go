@@ -21,14 +21,15 @@ import (
 // NewStrandAcceptCommand returns dcann strand accept.
 func NewStrandAcceptCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
-		Use:   "accept --key FILE [--id NAME | --strand STRAND] [--path PATH] [--provider DID] (DID… | LIST | -)",
+		Use:   "accept --key FILE [--id NAME | --strand STRAND] (--path PATH | --path-column NAME | --any-path) [--provider DID] (DID… | LIST | -)",
 		Short: "confirm that you host a strand, as its provider",
 		Long: `Signs a statement that the provider hosts this strand, using a key from the provider's record. The
 strand then resolves to the provider's endpoint. dcann gate does this automatically.
 
-The holder chooses the strand's path, and could point it at another customer's folder. So pass the
-path that you assigned, with --path or, for a list, --path-column. The command then rejects a strand
-whose path is different or unknown. A private strand's path is in its disclosure.
+The holder chooses the strand's path, and could point it at another customer's folder. So you must
+pass the path that you assigned, with --path or, for a list, --path-column. The command rejects a
+strand whose path is different or unknown. A private strand's path is in its disclosure. Pass
+--any-path only if you have checked the path in another way.
 
 If the passport and the provider are in different countries, --registry can be either registry. The
 statement is sent to the passport's registry, with proof of the provider's record.
@@ -65,6 +66,7 @@ type acceptOptions struct {
 	// Each flag counts even if it is empty, so that an unset variable in a script does not turn the check off.
 	path, pathColumn       string
 	hasPath, hasPathColumn bool
+	anyPath                bool
 }
 
 func (o *acceptOptions) word() string {
@@ -87,6 +89,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 	if accepted {
 		f.StringVar(&opts.path, "path", "", "the path that you assigned to the holder; any other path is rejected")
 		f.StringVar(&opts.pathColumn, "path-column", "", "`name`, number or letter of the column with the assigned paths")
+		f.BoolVar(&opts.anyPath, "any-path", false, "accept the path that the holder chose, even if it is another customer's folder")
 	}
 
 	c.Args = cli.AtLeast("DID")
@@ -103,6 +106,14 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 
 func runAccept(ctx context.Context, opts *acceptOptions) error {
 	s := opts.session
+	switch checksPath := opts.hasPath || opts.hasPathColumn; {
+	case checksPath && opts.anyPath:
+		return program.Usagef("--any-path does not go with --path or --path-column: give only one of them")
+	case !checksPath && !opts.anyPath && opts.accepted:
+		return program.Usagef("the holder chooses a strand's path, which could be another customer's folder, so nothing was signed: " +
+			"give the path that you assigned with --path or, for a list, --path-column. To accept any path, add --any-path")
+	}
+
 	if !lists.IsOne(s, opts.args, opts.list) {
 		return acceptMany(ctx, opts)
 	}
@@ -181,9 +192,6 @@ func (o *acceptOptions) checkedStrand(ctx context.Context, c *client.Client, pas
 		if err := checkPath(strand, o.path); err != nil {
 			return registry.Disclosure{}, err
 		}
-	}
-	if strand.Text == "" && o.accepted {
-		o.session.Say("WARNING: the strand's path is unknown, and may be another customer's: %s", askForDisclosure)
 	}
 	return strand, nil
 }

@@ -51,7 +51,7 @@ type accepting struct {
 	loadingProvider chan struct{} // the lock of providers, which is held while one is fetched
 	providers       map[registry.ID]*registry.Replay
 
-	unchanged, unknownPaths atomic.Int64 // rows
+	unchanged atomic.Int64 // rows
 }
 
 // checkListFlags refuses the flags that do not fit a list.
@@ -133,10 +133,6 @@ func (s *accepting) job() lists.Job {
 func (s *accepting) summarise() {
 	if n := s.unchanged.Load(); n > 0 {
 		s.session.Say("rows that were %s already, and needed no new statement: %d", s.opts.word(), n)
-	}
-	if n := s.unknownPaths.Load(); n > 0 && s.opts.accepted {
-		s.session.Say("WARNING: strands that were accepted with an unknown path, which may be another customer's: %d. "+
-			"For each, %s", n, askForDisclosure)
 	}
 }
 

@@ -99,9 +99,6 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 		return signAcceptance(content, s.key, kid)
 	}
 	sent, _, err := (&wallet.Wallet{Now: s.session.Now}).Send(ctx, s.client, wallet.Submission{Sign: sign, Submit: s.sender.submit})
-	if err == nil && done.Path == "" {
-		s.unknownPaths.Add(1)
-	}
 	done.Op = sent.Op
 	return done, err
 }

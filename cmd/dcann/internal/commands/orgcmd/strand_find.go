@@ -71,8 +71,6 @@ func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (re
 		cmp.Or(input.DidYouMean(ref.name, names), ": if the strand is not public, give its disclosure with --strand"))
 }
 
-const askForDisclosure = "ask the holder for the strand's disclosure, which dcann strand add prints, and give it in place of the digest"
-
 // checkPath refuses a strand unless it has the path that the provider gave out. Slashes around that path do not count.
 func checkPath(strand registry.Disclosure, given string) error {
 	given = strings.Trim(table.Value(given), "/")
@@ -80,8 +78,8 @@ func checkPath(strand registry.Disclosure, given string) error {
 	case given == "":
 		return registry.Errorf(registry.Invalid, "the path to compare with is empty: name the path that you gave this customer")
 	case strand.Text == "":
-		return registry.Errorf(registry.Invalid, "the path of strand %s is unknown, because the passport shows no such strand: %s",
-			strand.Digest, askForDisclosure)
+		return registry.Errorf(registry.Invalid, "the path of strand %s is unknown, because the passport shows no such strand: "+
+			"ask the holder for the strand's disclosure, which dcann strand add prints, and give it in place of the digest", strand.Digest)
 	case strand.Strand.Path != given:
 		return registry.Errorf(registry.Forbidden, "strand %s has the path %q, not %.300q: nothing was signed. "+
 			"Ask the holder to add the strand with the path that you gave out, and withdraw this one if you have accepted it before",

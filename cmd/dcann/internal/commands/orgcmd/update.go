@@ -28,21 +28,21 @@ func newUpdateCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "update --key FILE … DID",
 		Short: "update an organisation's record",
-		Long: `Changes the details that you pass, and keeps the rest.
+		Long: `Changes the details that you pass, and keeps the rest. An update that removes something or cuts
+customers off prompts in a terminal, and needs --yes elsewhere.
 
 --endpoint replaces all endpoints, immediately for all the provider's strands. To add one, also list
-the existing ones; the command warns about each one that it removes. The first endpoint is the
-gate's URL. To move a gate, list the new URL first and keep the old one: the gate serves both for a
-day. The command first sends a request to a provider's new URL. If nothing responds within three
-seconds, it warns, and in a terminal waits ten seconds for Ctrl-C.
+the existing ones. The first endpoint is the gate's URL. To move a gate, list the new URL first and
+keep the old one: the gate serves both for a day. The command first sends a request to a provider's
+new URL. If nothing responds within three seconds, the update needs confirmation.
 
 --role replaces all roles, and --use replaces all uses. New or changed uses need accreditation;
 unchanged ones stay accredited.
 
 Changing the name, LEI, jurisdiction, roles or domain makes the organisation pending until it is
-accredited again, so in a terminal the command waits ten seconds for Ctrl-C. To avoid that outage,
-prepare the change with --unsigned, sign it for an agreed time with dcann sign --send-at, and give
-the file to the registry operator. Make no other update until that time.
+accredited again. To avoid that outage, prepare the change with --unsigned, sign it for an agreed
+time with dcann sign --send-at, and give the file to the registry operator. Make no other update
+until that time.
 
 --replace rotates a signing key: the old key is retired, and its signatures stay valid. When the key
 list is full, the oldest retired key is dropped, and its signatures stay valid too. For a gate,
@@ -68,7 +68,6 @@ A gate does this automatically.`,
 	recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
-	f.Lookup("yes").Usage = "skip the ten-second wait after a warning"
 	return c
 }
 

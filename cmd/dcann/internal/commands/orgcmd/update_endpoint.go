@@ -48,8 +48,8 @@ func endpointToProbe(was, next *registry.Record) string {
 	return first.URL
 }
 
-// warnIfUnreachable warns if nothing responds at endpoint, and pauses at a terminal. It never refuses the update, because this
-// machine may be unable to reach a gate that customers reach.
+// warnIfUnreachable warns if nothing responds at endpoint, so that the update needs confirmation. It does not refuse the update,
+// because this machine may be unable to reach a gate that customers reach.
 func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) error {
 	s := o.Session
 	err := probe(ctx, s, endpoint)
@@ -65,12 +65,7 @@ func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) 
 	}
 	warning := fmt.Sprintf("no HTTP response from the new endpoint %s within %v: %v. "+
 		"Wallets and companies use only the first endpoint, so a wrong one takes all your customers offline", endpoint, probeTimeout, err)
-	const advice = "check the URL. If it is right, and only this machine cannot reach it, ignore this warning"
-	if s.Interactive() {
-		return o.Pause(ctx, warning, advice)
-	}
-	s.Say("WARNING: %s", warning)
-	s.Say("%s", advice)
+	o.Warn(warning, "check the URL. If it is right, and only this machine cannot reach it, confirm the update")
 	return nil
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 type createOptions struct {
-	session          *program.Session
+	prompt           signing.Prompt
 	rotation         []string
 	keys             listedKeys
 	keyFile, country string
@@ -21,7 +21,7 @@ type createOptions struct {
 }
 
 func newCreateCommand(s *program.Session) *cobra.Command {
-	opts := &createOptions{session: s}
+	opts := &createOptions{prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…]",
 		Short: "create a passport; prints its identifier",
@@ -44,12 +44,13 @@ dcann strand add.`,
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	f.StringVar(&opts.country, "country", "", "country to create the passport in (default: the registry's)")
 	opts.strand.Add(c)
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, signing.StrandYesHelp)
 	cli.Required(c, "rotation")
 	return c
 }
 
 func runCreate(ctx context.Context, opts *createOptions) error {
-	s := opts.session
+	s := opts.prompt.Session
 	record := &registry.Record{Kind: registry.Passport}
 	if err := signing.EditKeys(s, record, nil, opts.keys.edit()); err != nil {
 		return err
@@ -63,7 +64,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		disclosures = append(disclosures, d)
 	}
 
-	result, err := signing.Create(ctx, s, record, opts.rotation, opts.keyFile, opts.country, disclosures)
+	result, err := signing.Create(ctx, &opts.prompt, record, opts.rotation, opts.keyFile, opts.country, disclosures)
 	if err != nil {
 		return err
 	}

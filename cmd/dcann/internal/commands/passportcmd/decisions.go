@@ -33,7 +33,12 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if !slices.ContainsFunc(f.Decisions, accreditation.Decision.NeedsSignature) {
 		return program.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
 	}
-	if err := opts.prompt.Agree(ctx); err != nil {
+	if slices.ContainsFunc(f.Decisions, accreditation.Decision.EndsGrants) {
+		err = opts.prompt.ConfirmLoss(ctx)
+	} else {
+		err = opts.prompt.Agree(ctx)
+	}
+	if err != nil {
 		return err
 	}
 

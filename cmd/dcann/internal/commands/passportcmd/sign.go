@@ -64,8 +64,8 @@ func NewSignCommand(s *program.Session) *cobra.Command {
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
 		Short: "sign a prepared change or decisions offline",
 		Long: `Signs a change that another command wrote with --unsigned. It works offline. It verifies the history
-in the file, describes the change, and prompts in a terminal. Copy the result to an online machine,
-and send it with dcann submit.
+in the file, describes the change, and prompts in a terminal. Without a terminal, a change that
+removes something needs --yes. Copy the result to an online machine, and send it with dcann submit.
 
 It also signs all decisions in a file from dcann org desk or dcann org accredit --unsigned. --key is
 then an accreditation key.
@@ -88,7 +88,7 @@ The operator's approval then gets the same time.`,
 	f.StringVar(&opts.out, "out", "", "new `file` for the signed output (default: standard output)")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
 	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
-	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the prompt; implied without a terminal")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the prompt; required without a terminal if the change removes something")
 	cli.Required(c, "key")
 	return c
 }
