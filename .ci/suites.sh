@@ -170,7 +170,7 @@ whole_mutants() { tagged_tests "Test\w*($harness_tests)\w*" ''; }
 short_compat() { whole_compat; }
 whole_compat() { suite compat; }
 
-short_released() { scenes released TestStored{Registry,Vault,Zone}Opens; }
+short_released() { scenes released TestStored{Registry,Vault,Zone}Opens TestStoredErasureFinishes; }
 whole_released() { suite released; }
 
 short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestImportsOfRandomLayouts TestWalletCustody; }

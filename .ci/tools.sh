@@ -139,9 +139,7 @@ tools_of() {
     released)
       need_node
       [ "$form" = whole ] || return 0
-      need_nginx
-      need pg_createcluster=postgresql strace=strace
-      need_conda minio "minio-server=$minio_version"
+      need pg_createcluster=postgresql
       ;;
     javascript)
       need_node
@@ -173,6 +171,7 @@ tools_of() {
       need haproxy=haproxy
       need_networks
       [ "$form" = whole ] || return 0
+      need pg_createcluster=postgresql strace=strace
       need_softhsm
       need_conda minio "minio-server=$minio_version"
       ;;

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -96,11 +97,11 @@ func newCreateOpWith(t *testing.T, member string) []byte {
 
 // submit sends an operation to one node. It retries only while the registry cannot take it.
 func (s *site) submit(url string, op []byte) error {
-	s.t.Helper()
-	c, err := client.New(url, client.Options{Retry: stepTimeout})
-	s.must(err)
+	s.T.Helper()
+	c, err := client.New(url, client.Options{Retry: sitetest.Timeout})
+	s.Must(err)
 	defer c.Close()
-	_, err = c.Submit(s.t.Context(), op)
+	_, err = c.Submit(s.T.Context(), op)
 	return err
 }
 
@@ -110,21 +111,21 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it
 	s := newSite(t)
-	urls := s.initCluster("xa", 3)
+	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.serve(node) // founders of one release begin at its level
+		s.Serve(node) // founders of one release begin at its level
 	}
 
-	s.awaitHealthy(urls)
+	s.AwaitHealthy(urls)
 
 	// Upgrade n1 and n2. n3 keeps today's release, so it is the old node here.
-	s.dcann = next
+	s.Program = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
-		s.stopServer(node, syscall.SIGTERM)
-		s.serve(node)
-		s.awaitHealthy(urls)
+		s.StopServer(node, syscall.SIGTERM)
+		s.Serve(node)
+		s.AwaitHealthy(urls)
 	}
-	s.await(func() error { return s.ensureLeader("n1") })
+	s.Await(func() error { return s.EnsureLeader("n1") })
 
 	// A field that is tied to the next level is refused by every node.
 	motto := newCreateOpWith(t, "Motto")
@@ -140,14 +141,14 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, want)
 		}
 	}
-	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
+	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 
 	// A field that is not tied to it gets into the log. The old node must exit rather than diverge.
-	s.must(s.submit(urls[1], newCreateOpWith(t, "Forgotten")))
+	s.Must(s.submit(urls[1], newCreateOpWith(t, "Forgotten")))
 	expectN3Exits := func() {
 		t.Helper()
-		n3 := s.running["xa/n3"]
-		delete(s.running, "xa/n3")
+		n3 := s.Running["xa/n3"]
+		delete(s.Running, "xa/n3")
 		n3.Wait()
 		const why = "upgrade this node to their release"
 		if log := n3.Log(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") || n3.Wait() <= 0 {
@@ -158,24 +159,24 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	expectN3Exits()
 	w := s.startWriter(urls[:2])
 	w.awaitMoreWrites()
-	s.dcann = s.current
-	s.serve("xa/n3")
+	s.Program = s.current
+	s.Serve("xa/n3")
 	expectN3Exits() // it cannot get past that entry
 
 	// After its upgrade, n3 catches up.
-	s.dcann = next
-	s.serve("xa/n3")
-	s.await(testkit.Condition("n1 hears that all know the next level", func() bool {
-		o, _ := s.overview()
+	s.Program = next
+	s.Serve("xa/n3")
+	s.Await(testkit.Condition("n1 hears that all know the next level", func() bool {
+		o, _ := s.Overview()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxLevel != state.MaxLevel+1 })
 	}))
 
-	s.run("cluster upgrade --admin unix:xa/n1/data/admin.sock")
-	s.must(s.submit(urls[2], motto))
+	s.Run("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+	s.Must(s.submit(urls[2], motto))
 	ids := w.stop()
-	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
+	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 	for _, url := range urls {
-		s.awaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
-		s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
+		s.AwaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
+		s.Run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 	}
 }

@@ -4,9 +4,9 @@ package released_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -16,120 +16,88 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
-	"github.com/dcann/dcann/registry/wire"
 )
 
-// The commands of an old release work against today's node. fill creates the records, among them Alice's passport, which was
+// The commands of the previous release work against today's node. fill creates the records, among them Alice's passport, which was
 // recovered from a theft and has a vault whose endpoint has changed.
 func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
-	forReleases(t, func(t *testing.T, s *site) {
-		s.dcann = s.current
-		url := s.oneNode()
-		s.dcann = s.old
-		r := s.fill(func() {})
-		s.expectOutput("recover", "watch --until-now %s", r.alice)
-		s.expectOutput("DataVault", "resolve --document %s", r.alice)
-		s.expectOutput("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
-		s.expectOutput("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
-		if s.releaseAtLeast("2f6334b") {
-			s.save("trust.txt", s.run("trust"))
-			s.expectOutput("proved", "resolve --trust trust.txt %s", r.alice)
-			s.run("audit --trust trust.txt --data auditor --once %s", url)
-		}
-		s.expectRegistryWorks(r)
-	}, first, last)
+	s := previousSite(t)
+	s.Program = s.current
+	url := s.OneNode()
+	s.Program = s.old
+	r := s.fill(func() {})
+	s.ExpectOutput("recover", "watch --until-now %s", r.alice)
+	s.ExpectOutput("DataVault", "resolve --document %s", r.alice)
+	s.ExpectOutput("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
+	s.ExpectOutput("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
+
+	s.Save("trust.txt", s.Run("trust"))
+	s.ExpectOutput("proved", "resolve --trust trust.txt %s", r.alice)
+	s.Run("audit --trust trust.txt --data auditor --once %s", url)
+	s.expectRegistryWorks(r)
 }
 
-// A rolling upgrade from an old release loses no acknowledged write, and preserves the answers about existing records.
+// A rolling upgrade from the previous release, and the downgrade of one node, lose no acknowledged write. They preserve the
+// answers about existing records.
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
-	forReleases(t, func(t *testing.T, s *site) {
-		urls := s.initCluster("xa", 3)
-		nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
-		s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
-		for _, node := range nodes {
-			s.serve(node)
-		}
+	s := previousSite(t)
+	urls := s.InitCluster("xa", 3)
+	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
+	s.Env = append(s.Env, "DCANN_REGISTRY="+urls[0])
+	for _, node := range nodes {
+		s.Serve(node)
+	}
 
-		s.awaitHealthy(urls)
-		r := s.fill(func() {})
-		answers := s.answers(urls[0], r)
-		w := s.startWriter(urls)
+	s.AwaitHealthy(urls)
+	r := s.fill(func() {})
+	answers := s.answers(urls[0], r)
+	w := s.startWriter(urls)
+	w.awaitMoreWrites()
+
+	s.Program = s.current
+	for i, node := range nodes {
+		s.StopServer(node, syscall.SIGTERM)
+		s.Serve(node)
+		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
-
-		s.dcann = s.current
-		for i, node := range nodes {
-			s.stopServer(node, syscall.SIGTERM)
-			s.serve(node)
-			s.awaitHealthy(urls)
-			w.awaitMoreWrites()
-			if i == 0 { // today's release leads released nodes, whichever led before
-				s.await(func() error { return s.ensureLeader("n1") })
-				w.awaitMoreWrites()
-			}
-			s.run("cluster check --admin unix:xa/n1/data/admin.sock")
-		}
-
-		for _, program := range []string{s.old, s.current} { // until the level rises, a node can go back
-			s.dcann = program
-			s.stopServer("xa/n3", syscall.SIGTERM)
-			s.serve("xa/n3")
-			s.dcann = s.current
-			s.awaitHealthy(urls)
+		if i == 0 { // today's release leads released nodes, whichever led before
+			s.Await(func() error { return s.EnsureLeader("n1") })
 			w.awaitMoreWrites()
 		}
+		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
+	}
 
-		// Finish the upgrade by raising the cluster version.
-		s.raiseLevel()
+	for _, program := range []string{s.old, s.current} { // until the level rises, a node can go back
+		s.Program = program
+		s.StopServer("xa/n3", syscall.SIGTERM)
+		s.Serve("xa/n3")
+		s.Program = s.current
+		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
-		ids := w.stop()
-		for _, url := range urls {
-			s.expectPreserved(url, answers, s.answers(url, r))
-			s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
-		}
-		s.expectRegistryWorks(r)
-	}, first, unmarked, last)
-}
+	}
 
-// overview returns the output of dcann cluster status at n1.
-func (s *site) overview() (o wire.Overview, err error) {
-	out, err := s.try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
-	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
-}
-
-// awaitHealthy waits until all nodes are ready, and n1 reports them as healthy voters.
-func (s *site) awaitHealthy(urls []string) {
-	s.t.Helper()
+	// Finish the upgrade by raising the cluster version.
+	s.raiseLevel()
+	w.awaitMoreWrites()
+	ids := w.stop()
 	for _, url := range urls {
-		s.awaitText(url+"/readyz", "")
+		s.ExpectPreserved(url, answers, s.answers(url, r))
+		s.Run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 	}
-	s.await(func() error {
-		o, err := s.overview()
-		if len(o.Nodes) != len(urls) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
-			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(urls))
-		}
-		return err
-	})
-}
-
-// ensureLeader returns nil if the node leads. Otherwise it asks for that.
-func (s *site) ensureLeader(name string) error {
-	if o, err := s.overview(); err != nil || o.Leader == name {
-		return err
-	}
-	_, err := s.try("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)
-	return errors.Join(fmt.Errorf("%s does not lead", name), err)
+	s.expectRegistryWorks(r)
 }
 
 // raiseLevel raises the cluster version to the newest. It repeats the command until the leader has heard from each member.
 func (s *site) raiseLevel() {
-	s.t.Helper()
-	s.await(func() error {
-		out, refusal := s.try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
-		if o, err := s.overview(); err != nil || o.Level != state.MaxLevel {
+	s.T.Helper()
+	s.Await(func() error {
+		out, refusal := s.Try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+		if o, err := s.Overview(); err != nil || o.Level != state.MaxLevel {
 			return fmt.Errorf("level %d, %v: expected %d; upgrade said: %s %v", o.Level, err, state.MaxLevel, out, refusal)
 		}
 		return refusal
@@ -146,9 +114,9 @@ type writer struct {
 func (s *site) startWriter(urls []string) *writer {
 	var clients []*client.Client
 	for i := range urls {
-		c, err := client.New(strings.Join(slices.Concat(urls[i:], urls[:i]), ","), client.Options{Retry: stepTimeout})
-		s.must(err)
-		s.t.Cleanup(c.Close)
+		c, err := client.New(strings.Join(slices.Concat(urls[i:], urls[:i]), ","), client.Options{Retry: sitetest.Timeout})
+		s.Must(err)
+		s.T.Cleanup(c.Close)
 		clients = append(clients, c)
 	}
 
@@ -158,10 +126,10 @@ func (s *site) startWriter(urls []string) *writer {
 	var done sync.WaitGroup
 	done.Go(func() {
 		for {
-			id, err := create(s.t.Context(), clients[len(ids)%len(clients)])
+			id, err := create(s.T.Context(), clients[len(ids)%len(clients)])
 			if err != nil {
-				if s.t.Context().Err() == nil {
-					s.t.Errorf("a write failed although it was tried again: %v", err)
+				if s.T.Context().Err() == nil {
+					s.T.Errorf("a write failed although it was tried again: %v", err)
 				}
 				return
 			}
@@ -181,15 +149,15 @@ func (s *site) startWriter(urls []string) *writer {
 		done.Wait()
 		return ids
 	})
-	s.t.Cleanup(func() { w.stop() })
+	s.T.Cleanup(func() { w.stop() })
 	return w
 }
 
 // awaitMoreWrites waits until each node was given further writes, and these are acknowledged.
 func (w *writer) awaitMoreWrites() {
-	w.s.t.Helper()
+	w.s.T.Helper()
 	want := w.acknowledged.Load() + 10
-	w.s.await(func() error {
+	w.s.Await(func() error {
 		if w.acknowledged.Load() < want {
 			return errors.New("no more writes are acknowledged")
 		}
@@ -210,4 +178,54 @@ func create(ctx context.Context, c *client.Client) (registry.ID, error) {
 	}
 	_, err = c.Submit(ctx, op.Bytes())
 	return op.ID, err
+}
+
+// During an upgrade, causes cross the network as text in both directions. Either release must name the same cause in public,
+// and keep the operator's details to itself.
+func TestMixedClusterReportsSameCauses(t *testing.T) {
+	s := previousSite(t)
+	urls := s.InitCluster("xa", 3)
+	programs := []string{s.old, s.current}
+	for i, program := range programs {
+		s.Program = program
+		s.Serve(fmt.Sprintf("xa/n%d", i+1))
+	}
+	for _, url := range urls[:2] {
+		s.awaitCause(url, "n3 (connection refused)")
+	}
+
+	s.Serve("xa/n3")
+	s.AwaitHealthy(urls)
+
+	// A node of each release waits to join. The members of both releases refuse it.
+	for i, program := range programs {
+		s.Program = program
+		public := s.Address()
+		s.Run("cluster init --dir xa --add n%d=%s,%s", i+4, s.Address(), public)
+		s.Serve(fmt.Sprintf("xa/n%d", i+4))
+		s.awaitCause("http://"+public, "n1 (it does not know this node as a member), n2 (it does not know this node as a member)")
+	}
+
+	s.StopServer("xa/n3", syscall.SIGKILL)
+	for _, url := range urls[:2] {
+		s.awaitCause(url, "n3 (connection refused)")
+	}
+}
+
+// operatorDetails matches what a public response must not have.
+var operatorDetails = regexp.MustCompile(`details:|127\.\d+\.\d+\.\d+|/site-|cannot be reached at|it refused`)
+
+// awaitCause waits until the node's /readyz has want, and checks each response for an operator's details.
+func (s *site) awaitCause(url, want string) {
+	s.T.Helper()
+	s.Await(func() error {
+		_, body, err := sitetest.Get(url + "/readyz")
+		if operatorDetails.MatchString(body) {
+			s.T.Fatalf("%s/readyz shows an operator's details: %s", url, body)
+		}
+		if err == nil && !strings.Contains(body, want) {
+			err = fmt.Errorf("%s/readyz says %s, want %q", url, body, want)
+		}
+		return err
+	})
 }

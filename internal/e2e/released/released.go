@@ -1,4 +1,4 @@
-// Package released gives tests the source and the program of each release, made from the project's git history.
+// Package released gives tests the list of releases, and their source and program, made from the project's git history.
 //
 // scripts/released/commits lists the releases. Trees and programs are kept in the user's cache directory, under
 // dcann/released, and may be deleted at any time when no test runs. All functions may be called by several

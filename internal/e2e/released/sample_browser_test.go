@@ -15,16 +15,16 @@ import (
 
 // browser runs a script at the site, with the browser wallet that belongs to the program in use.
 func (s *site) browser(script string, args ...string) {
-	s.t.Helper()
+	s.T.Helper()
 	tree, err := filepath.Abs("../../..")
-	if s.dcann != s.current {
-		tree, err = s.release.Tree(s.t.Context())
+	if s.Program != s.current {
+		tree, err = s.release.Tree(s.T.Context())
 	}
-	s.must(err)
+	s.Must(err)
 	args = append([]string{"--input-type=module", "--eval", browserWallet + script, tree}, args...)
-	node := exec.Command(testkit.Tool(s.t, "node"), args...)
-	node.Dir = s.dir
-	proc.Output(s.t, node)
+	node := exec.Command(testkit.Tool(s.T, "node"), args...)
+	node.Dir = s.Dir
+	proc.Output(s.T, node)
 }
 
 // browserWallet begins each script. device has the keys of a passkey with a fixed secret.
@@ -32,7 +32,7 @@ const browserWallet = `
 import { deepStrictEqual as same } from 'node:assert';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 const [tree, url] = process.argv.slice(1);
-const model = ['/internal/apps/webwallet', '/internal/webwallet'].map((dir) => tree + dir).find(existsSync) + '/page/model/';
+const model = tree + '/internal/apps/webwallet/page/model/';
 const client = await import(tree + '/registry/client/js/index.js');
 const keys = await client.deriveDeviceKeys(new Uint8Array(32).fill(7));
 const device = { decoys: keys.decoys };

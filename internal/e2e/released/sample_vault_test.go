@@ -9,56 +9,55 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // Today's program must open the vault that each release since ff90e8a has stored in testdata. Releases are named by their
 // commits. storeVault wrote those samples, and runs only with the flag -store.
-func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "ff90e8a", storeVault, openVault) }
+func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", since("ff90e8a"), storeVault, openVault) }
 
-// storeVault has a release write a gate's data, with each feature that the release has. It revokes a grant after the backup,
+// storeVault has a release write a gate's data. It revokes a grant after the backup,
 // so a restore must take that revocation from the journal.
 func storeVault(s *site) {
-	g := s.startGate()
-	s.notes.Texts["vault"] = g.vault
-	s.notes.Texts["shop"] = g.shop
-	s.notes.Texts["gate"] = strings.TrimSuffix(g.readyz, "/dcann/readyz")
-	if s.releaseAtLeast("6aaaf98") {
-		s.storeBenefits()
-	}
-	if s.releaseAtLeast("895a4e1") {
-		s.storeRecords()
-		s.storeConnector()
-		s.storeDesk()
-	}
+	g := s.StartGate()
+	s.notes.Texts["vault"] = g.Vault
+	s.notes.Texts["shop"] = g.Shop
+	s.notes.Texts["gate"] = strings.TrimSuffix(g.Readyz, "/dcann/readyz")
 
-	s.run("gate backup --data gate --to gate.backup")
+	s.storeBenefits()
+
+	s.storeRecords()
+	s.storeConnector()
+	s.storeDesk()
+
+	s.Run("gate backup --data gate --to gate.backup")
 	s.storePieces("")
-	s.run("grant revoke %s", g.revocable)
+	s.Run("grant revoke %s", g.Revocable)
 	s.storePieces("--journal")
 	s.recordOutput("receipts")
 	s.recordOutput("grant list --all")
-	if s.releaseAtLeast("895a4e1") {
-		s.storeCustomers()
-	}
+
+	s.storeCustomers()
 }
 
 // openVault checks the stored gate with the current program, and again after a restore from the stored backup.
 func openVault(s *site) {
-	s.env = append(s.env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+stepTimeout.String())
-	s.run("org update --key vault.pem --endpoint %s/ %s", localhost(s.text("gate")), s.text("vault"))
+	s.Env = append(s.Env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
+	s.Run("org update --yes --key vault.pem --endpoint %s/ %s", sitetest.Localhost(s.text("gate")), s.text("vault"))
 	s.expectHistoriesVerify("xa")
 	start := func() {
 		s.resume("gate")
-		s.awaitText(s.text("gate")+"/dcann/readyz", "")
+		s.AwaitText(s.text("gate")+"/dcann/readyz", "")
 	}
 
 	expectServing := func() {
-		s.await(func() error {
-			_, err := s.try("vault ls purchases")
+		s.Await(func() error {
+			_, err := s.Try("vault ls purchases")
 			return err
 		}) // the gate refuses logins within the second of a restore
-		s.expectOutput("the file kept", "vault get purchases/kept")
-		s.expectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
+		s.ExpectOutput("the file kept", "vault get purchases/kept")
+		s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
 	}
 
 	start()
@@ -83,13 +82,13 @@ func openVault(s *site) {
 	}
 
 	// Lose the gate's data, and restore the release's backup.
-	s.stopServer("gate", syscall.SIGKILL)
-	s.must(os.RemoveAll(s.path("gate")))
-	s.run("gate restore --data gate --revocations revocations gate.backup")
+	s.StopServer("gate", syscall.SIGKILL)
+	s.Must(os.RemoveAll(s.Path("gate")))
+	s.Run("gate restore --data gate --revocations revocations gate.backup")
 	start()
 	expectServing()
-	s.run("wallet recover --wallet another --yes sheet.txt")
-	s.expectOutput("the file kept", "vault get --wallet another purchases/kept")
+	s.Run("wallet recover --wallet another --yes sheet.txt")
+	s.ExpectOutput("the file kept", "vault get --wallet another purchases/kept")
 	if s.releaseAtLeast("895a4e1") {
 		s.openCopy()
 	}
@@ -97,69 +96,68 @@ func openVault(s *site) {
 
 // storePieces adds a backup to a directory, or with --journal only a piece of the journal.
 func (s *site) storePieces(flags string) {
-	if s.releaseAtLeast("800603f") {
-		s.must(os.MkdirAll(s.path("gate-backups"), 0o700))
-		s.run("gate backup --data gate --revocations revocations --dir gate-backups --min-free 1MiB %s", flags)
-	}
+
+	s.Must(os.MkdirAll(s.Path("gate-backups"), 0o700))
+	s.Run("gate backup --data gate --revocations revocations --dir gate-backups --min-free 1MiB %s", flags)
 }
 
 var journalTime = regexp.MustCompile(`--accept-journal-copy (\S+Z)`)
 
 // withGateFromPieces restores the gate without its journal, so the revocation must come from a piece. It then puts the journal back.
 func (s *site) withGateFromPieces(start, check func()) {
-	s.stopServer("gate", syscall.SIGKILL)
-	s.must(os.RemoveAll(s.path("gate")))
-	s.must(os.Rename(s.path("revocations"), s.path("revocations.kept")))
+	s.StopServer("gate", syscall.SIGKILL)
+	s.Must(os.RemoveAll(s.Path("gate")))
+	s.Must(os.Rename(s.Path("revocations"), s.Path("revocations.kept")))
 
 	const restore = "gate restore --data gate --revocations revocations %s gate-backups"
-	plan := s.run(restore, "--plan")
+	plan := s.Run(restore, "--plan")
 	accepted := journalTime.FindString(plan)
 	if accepted == "" {
-		s.t.Fatalf("the plan names no time for the copy of the journal: %s", plan)
+		s.T.Fatalf("the plan names no time for the copy of the journal: %s", plan)
 	}
-	s.run(restore, accepted)
+	s.Run(restore, accepted)
 
 	start()
 	check()
-	s.must(os.Rename(s.path("revocations.kept"), s.path("revocations")))
+	s.Must(os.Rename(s.Path("revocations.kept"), s.Path("revocations")))
 }
 
 // storeBenefits stores an attested phone number, an offer, a wish, and a coalition's table with the holder's answer.
 func (s *site) storeBenefits() {
-	attestor := s.addressOn("127.0.0.1")
-	login := s.addressOn("127.0.0.1")
-	coalition := s.addressOn("127.0.0.1")
+	attestor := s.AddressOn("127.0.0.1")
+	login := s.AddressOn("127.0.0.1")
+	coalition := s.AddressOn("127.0.0.1")
 	company := s.newCompany(attestor, "--role attestor")
-	club := s.run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
-		"--use NonCommercialResearch:AgeRange+FinancialStatus", localhost(coalition))
-	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
-	s.run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
+	club := s.Run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
+		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.Localhost(coalition))
+	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
+	s.Run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
 	s.notes.Texts["attestor"] = company
 	s.notes.Texts["attestor address"] = attestor
 	s.notes.Texts["coalition address"] = coalition
 	s.notes.Texts["club"] = club
 
-	s.start("login", "demo login --http %s", login)
-	s.start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
+	s.Start("login", "demo login --http %s", login)
+	s.Start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
 		"--oidc-issuer http://%s --oidc-client-id dcann", company, attestor, login)
-	s.awaitText("http://"+attestor+"/readyz", "")
-	s.must(s.getLink("alice", company))
+	s.AwaitText("http://"+attestor+"/readyz", "")
+	s.Must(s.getLink("alice", company))
 	s.recordOutput("link list")
 
-	s.run("offer add --key shop-sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
+	s.Run("offer add --key shop-sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
 		"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri https://shop.example/back %s", s.text("shop"))
-	s.run("wish add bicycle --until 2099-03")
+	s.Run("wish add bicycle --until 2099-03")
 	s.recordOutput("offer list")
 	s.recordOutput("wish list")
 
-	s.save("savings.json", savings)
-	s.start("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
+	s.Save("savings.json", savings)
+	s.Start("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 		"--http %s --refresh 1s --poll 1s --data club", club, coalition)
-	s.awaitText("http://"+coalition+"/readyz", "")
-	s.run("compare answer --yes %s age=34 value=1200", club)
+	s.AwaitText("http://"+coalition+"/readyz", "")
+	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()
-	s.run("coalition publish --data club --yes")
-	s.notes.Shown["table"] = s.awaitText("http://"+coalition+tablesPath, "")
+	s.Run("coalition publish --data club --yes")
+	s.notes.Shown["table"] = s.AwaitText("http://"+coalition+tablesPath, "")
 }
 
 // openBenefits compares what storeBenefits has recorded, except for the statuses, and starts its servers at new addresses.
@@ -167,61 +165,61 @@ func (s *site) openBenefits() {
 	s.expectRecordedOutput("link list", "status")
 	s.expectRecordedOutput("offer list", "status")
 	s.expectRecordedOutput("wish list")
-	s.run("offer renew --key shop-sign.pem")
+	s.Run("offer renew --key shop-sign.pem")
 
 	for name, id := range map[string]string{"attestor": s.text("attestor"), "coalition": s.text("club")} {
-		s.run("org update --key company.pem --domain %s %s", localhost(s.text(name+" address")), id)
-		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+		s.Run("org update --yes --key company.pem --domain %s %s", sitetest.Localhost(s.text(name+" address")), id)
+		s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
 
-	s.run("wallet init --wallet carol --sheet carol.txt") // it waits for its proof, so the accreditations are proved too
+	s.Run("wallet init --wallet carol --sheet carol.txt") // it waits for its proof, so the accreditations are proved too
 	for _, name := range []string{"login", "attestor", "coalition"} {
 		s.resume(name)
 	}
 
-	s.awaitText("http://"+s.text("attestor address")+"/readyz", "")
-	s.awaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
+	s.AwaitText("http://"+s.text("attestor address")+"/readyz", "")
+	s.AwaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
 }
 
 // grantRecords returns a grant of the holder's purchases to the shop, as records.
 func (s *site) grantRecords() string {
-	link := s.run("request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --shape purchase "+
+	link := s.Run("request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --shape purchase "+
 		"--since 2026-01 --action read,append --life P90D --redirect-uri https://shop.example/back %s", s.text("shop"))
-	return s.run("fetch grant --key shop-sign.pem %s %s", link, s.run("grant approve --yes %s", link))
+	return s.Run("fetch grant --key shop-sign.pem %s %s", link, s.Run("grant approve --yes %s", link))
 }
 
 // storeRecords gives a grant with a shape, which raises the gate's store to version 2. The shop appends a signed record, and
 // the holder exports a copy of the vault.
 func (s *site) storeRecords() {
-	s.save("records.grant", s.grantRecords())
-	s.save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
-	s.run("fetch append --key shop-sign.pem --shape purchase records.grant tea.ndjson")
-	s.expectOutput(`"valid"`, "%s", readRecords)
+	s.Save("records.grant", s.grantRecords())
+	s.Save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
+	s.Run("fetch append --key shop-sign.pem --shape purchase records.grant tea.ndjson")
+	s.ExpectOutput(`"valid"`, "%s", readRecords)
 	s.recordOutput(readRecords)
-	s.run("vault export copy.zip")
+	s.Run("vault export copy.zip")
 }
 
 const readRecords = "fetch records --key shop-sign.pem records.grant purchase"
 
 func (s *site) openRecords() {
-	s.save("records.grant", s.grantRecords()) // the stored one expires
+	s.Save("records.grant", s.grantRecords()) // the stored one expires
 	s.expectRecordedOutput(readRecords)
 }
 
 // openCopy kills the gate, and moves the strand to another vault from the exported copy.
 func (s *site) openCopy() {
-	s.stopServer("gate", syscall.SIGKILL)
-	s.run("strand move purchases --wallet another --to %s --from-copy copy.zip --yes --retry 0", s.secondVault())
-	s.expectOutput("the file kept", "vault get --wallet another purchases/kept")
+	s.StopServer("gate", syscall.SIGKILL)
+	s.Run("strand move purchases --wallet another --to %s --from-copy copy.zip --yes --retry 0", s.secondVault())
+	s.ExpectOutput("the file kept", "vault get --wallet another purchases/kept")
 }
 
 // storeCustomers stops the gate in good order, so that its meter is in the store.
 func (s *site) storeCustomers() {
-	s.run("gate invite --data gate --label Anna --plan plus --quota 1GiB")
-	alice := didPattern.FindString(s.run("passport show"))
-	s.run("gate customer set --data gate --label Alice --plan basic --quota 5GiB %s", alice)
-	s.start("gate", "%s", s.stopServer("gate", syscall.SIGTERM))
-	s.awaitText(s.text("gate")+"/dcann/readyz", "")
+	s.Run("gate invite --data gate --label Anna --plan plus --quota 1GiB")
+	alice := sitetest.DIDPattern.FindString(s.Run("passport show"))
+	s.Run("gate customer set --data gate --label Alice --plan basic --quota 5GiB %s", alice)
+	s.Start("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
+	s.AwaitText(s.text("gate")+"/dcann/readyz", "")
 	s.notes.Texts["bill"] = "gate customer list --data gate --month " + time.Now().UTC().Format("2006-01")
 	s.recordOutput(s.text("bill"))
 	s.recordOutput("gate invitation list --data gate")
@@ -232,5 +230,3 @@ func (s *site) openCustomers() {
 	s.expectRecordedOutput(s.text("bill"), "deletedBytes", "grants")
 	s.expectRecordedOutput("gate invitation list --data gate", "status")
 }
-
-var didPattern = regexp.MustCompile(`did:dcann:\w+:\w+`)

@@ -4,9 +4,9 @@ package released_test
 
 import (
 	"flag"
+	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/e2e/released"
@@ -15,7 +15,7 @@ import (
 // A sample is an archive of the files that a release has written, with the answers that it gave. The current program must open it
 // and give the same answers.
 
-var toStore = flag.String("store", "", "have these `releases`, with commas between, write their samples to testdata, and do not open them")
+var toStore = flag.Bool("store", false, "have the previous release write its samples to testdata, and open none")
 
 // notes is what a sample says of itself, in its file notes.json.
 type notes struct {
@@ -24,42 +24,40 @@ type notes struct {
 	Shown     map[string]any    // what the release has answered, by the command or the path
 }
 
-// sample opens testdata/RELEASE/NAME.tar.zst of each release from first on. Each is a site at which that release has run store.
+// sample opens testdata/RELEASE/NAME.tar.zst of each of the releases. Each is a site at which that release has run store, as that
+// function was at the time.
 //
 // open must pass on any later date. So it renews certificates and zones as their operators would, and compares nothing that
-// expires. The tests with the program of the last release cover that.
-func sample(t *testing.T, name, first string, store, open func(*site)) {
-	t.Parallel()
-	writers := strings.FieldsFunc(*toStore, func(c rune) bool { return c == ',' })
-	for _, name := range writers {
-		if releaseIndex(name) < 0 {
-			t.Fatalf("-store %s, want one of %s", name, released.All())
+// expires. The tests with the previous release's program cover that.
+func sample(t *testing.T, name string, releases []released.Release, store, open func(*site)) {
+	fileOf := func(r released.Release) string { return filepath.Join("testdata", r.String(), name+".tar.zst") }
+
+	if *toStore {
+		s := previousSite(t)
+		file := fileOf(s.release)
+		if _, err := os.Stat(file); err == nil {
+			t.Fatalf("%s exists, and a sample is never rewritten: first add the new release to scripts/released/commits", file)
 		}
+		store(s)
+		s.pack(file)
+		return
 	}
 
-	for _, r := range released.All()[releaseIndex(first):] {
-		if r.String() == "6aaaf98" { // 0c226d3 has the same program
-			continue
-		}
-		if *toStore != "" && !slices.Contains(writers, r.String()) {
-			continue
-		}
-
+	t.Parallel()
+	for _, r := range releases {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			file := filepath.Join("testdata", r.String(), name+".tar.zst")
-			if *toStore != "" {
-				s := siteOf(t, r)
-				store(s)
-				s.pack(file)
-				return
-			}
 			s := newSite(t)
 			s.release = r
-			s.unpack(file)
+			s.unpack(fileOf(r))
 			open(s)
 		})
 	}
+}
+
+// since returns the releases from first on, without 6aaaf98, which has the same program as 0c226d3.
+func since(first string) []released.Release {
+	return slices.DeleteFunc(released.All()[releaseIndex(first):], func(r released.Release) bool { return r.String() == "6aaaf98" })
 }
 
 func releaseIndex(release string) int {
@@ -73,26 +71,26 @@ func (s *site) releaseAtLeast(first string) bool {
 
 // text returns a noted text.
 func (s *site) text(name string) string {
-	s.t.Helper()
+	s.T.Helper()
 	if s.notes.Texts[name] == "" {
-		s.t.Fatalf("the sample has no note %q", name)
+		s.T.Fatalf("the sample has no note %q", name)
 	}
 	return s.notes.Texts[name]
 }
 
 // recordOutput keeps the JSON that a command prints.
 func (s *site) recordOutput(line string) {
-	s.t.Helper()
-	s.notes.Shown[line] = s.jsonValues(s.run("%s -o json", line))
+	s.T.Helper()
+	s.notes.Shown[line] = s.JSONValues(s.Run("%s -o json", line))
 }
 
 // expectRecordedOutput checks that a command prints what was noted, but for the members that depend on the date or on an address.
 func (s *site) expectRecordedOutput(line string, ignored ...string) {
-	s.t.Helper()
+	s.T.Helper()
 	if s.notes.Shown[line] == nil {
-		s.t.Fatalf("the sample has no note of %q", line)
+		s.T.Fatalf("the sample has no note of %q", line)
 	}
-	s.expectPreserved(line, without(s.notes.Shown[line], ignored...), s.jsonValues(s.run("%s -o json", line)))
+	s.ExpectPreserved(line, without(s.notes.Shown[line], ignored...), s.JSONValues(s.Run("%s -o json", line)))
 }
 
 // without removes the members with these names from a JSON value, at any depth.
@@ -115,21 +113,21 @@ func without(value any, names ...string) any {
 
 // resume starts a server of the sample.
 func (s *site) resume(name string) {
-	s.t.Helper()
-	s.start(name, "%s", s.text("start "+name))
+	s.T.Helper()
+	s.Start(name, "%s", s.text("start "+name))
 }
 
 // resumeNode starts the only node of a country after a pause of any length. It returns the node's URL.
 func (s *site) resumeNode(country string) (url string) {
-	s.t.Helper()
-	s.run("cluster renew --dir %s --add-authority", country)
-	s.run("cluster renew --dir %s", country)
-	s.serve(country + "/n1")
+	s.T.Helper()
+	s.Run("cluster renew --dir %s --add-authority", country)
+	s.Run("cluster renew --dir %s", country)
+	s.Serve(country + "/n1")
 	url = s.text(country)
-	s.await(func() error {
-		_, err := s.try("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
+	s.Await(func() error {
+		_, err := s.Try("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
 		return err
 	})
-	s.awaitText(url+"/readyz", "")
+	s.AwaitText(url+"/readyz", "")
 	return url
 }

@@ -11,7 +11,6 @@ import (
 	"net/http/cookiejar"
 	"net/http/httputil"
 	"net/url"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,7 +21,6 @@ import (
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
-	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -52,8 +50,8 @@ type proxiedGate struct {
 // A frontend serves a gate behind the proxy, and returns its address.
 type frontend func(p *faultproxy.Proxy, gate http.Handler) (address string)
 
-// newProxyFixture starts the gates. program, if not empty, is another dcann to run them with. front may be nil.
-func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture {
+// newProxyFixture starts the gates. front may be nil.
+func newProxyFixture(t *testing.T, front frontend) *proxyFixture {
 	sockets := testkit.SocketDir(t)
 
 	f := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
@@ -66,20 +64,20 @@ func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture
 			return s.Listener.Addr().String()
 		}
 	}
-	f.first = f.startGate("First", program, front)
-	f.second = f.startGate("Second", program, front)
+	f.first = f.startGate("First", front)
+	f.second = f.startGate("Second", front)
 	return f
 }
 
 func onLocalhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-func (f *proxyFixture) startGate(name, program string, front frontend) *proxiedGate {
+func (f *proxyFixture) startGate(name string, front frontend) *proxiedGate {
 	address := freeAddress(f.t)
 	socket := filepath.Join(f.sockets, name)
 	g := &proxiedGate{admin: "unix:" + socket + "-proxy"}
 	g.url = "http://" + onLocalhost(front(&f.proxy, forwardTo("tcp", address))) + "/"
 	g.id = string(f.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
-	f.serve(program, "gate", "--provider", g.id, "--sign-key", f.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
+	f.serve("gate", "--provider", g.id, "--sign-key", f.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
 		"--admin", "unix:"+socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1")
 
 	l, err := service.Listen(new(net.ListenConfig), f.t.Context(), "unix", socket+"-proxy")
@@ -105,14 +103,10 @@ func forwardTo(network, address string) http.Handler {
 }
 
 // serve starts a server, and waits until it is ready.
-func (f *proxyFixture) serve(program string, args ...string) {
+func (f *proxyFixture) serve(args ...string) {
 	data := f.orgAdmin.file(f.uniqueName())
 	args = append(args, "--registry", f.address, "--trust", f.trust, "--data", data, "--ready-file", data+".ready")
-	if program == "" {
-		startCommand(f.t, nil, args...)
-	} else {
-		proc.Start(f.t, exec.Command(program, args...))
-	}
+	startCommand(f.t, nil, args...)
 	testkit.Until(f.t, func() error { return readJSON(data+".ready", new(server.Readiness)) })
 }
 
@@ -150,11 +144,11 @@ func (f *proxyFixture) coalition() *club {
 		"--use", "NonCommercialResearch:"+purchases).ID
 	questions := f.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
 "en":{"title":"Spending","age":"Age","value":"Euros"},"de":{"title":"Ausgaben","age":"Alter","value":"Euro"}}}`)
-	f.serve("", "coalition", "--coalition", string(id), "--sign-key", f.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,
+	f.serve("coalition", "--coalition", string(id), "--sign-key", f.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,
 		"--questions", questions, "--class", purchases, "--poll", "24h")
 	f.orgAdmin.mustRun("coalition", "publish", "--admin", admin, "--retry", "1m")
 
-	f.serve("", "wallet", "serve", "--http", host)
+	f.serve("wallet", "serve", "--http", host)
 	offers := f.download(grant.OffersURL(onLocalhost(address)), "")
 	offer, err := grant.ParseOffer(strings.TrimSpace(offers))
 	f.check(err)
@@ -211,7 +205,7 @@ func (f *proxyFixture) telecom() string {
 		return err
 	})
 
-	f.serve("", "attestor", "--attestor", f.telecomID, "--sign-key", f.orgAdmin.file("Telecom sign"), "--kind", "mobile",
+	f.serve("attestor", "--attestor", f.telecomID, "--sign-key", f.orgAdmin.file("Telecom sign"), "--kind", "mobile",
 		"--http", address, "--oidc-issuer", "http://"+login, "--oidc-client-id", "dcann")
 	return f.telecomID
 }

@@ -33,7 +33,7 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 			}
 
 			inBubble(t, func(t *testing.T) {
-				f := newProxyFixture(t, "", nil)
+				f := newProxyFixture(t, nil)
 				variants := actionsOf(command)
 				for _, name := range slices.Sorted(maps.Keys(variants)) {
 					for _, clock := range wrongClocks {

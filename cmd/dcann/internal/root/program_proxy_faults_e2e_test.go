@@ -20,10 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-var (
-	allFaults   = flag.Bool("all-faults", false, "give each request of each command all nine faults of a proxy")
-	gateProgram = flag.String("gate-program", "", "the dcann that runs the gates behind nginx (default: this one)")
-)
+var allFaults = flag.Bool("all-faults", false, "give each request of each command all nine faults of a proxy")
 
 // A schedule chooses the rules for a command, from the requests that it makes without a fault.
 type schedule func(requests []string) []faultproxy.Rule
@@ -130,7 +127,7 @@ func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name is in paths, which some flags split at commas
-				inBubble(t, func(t *testing.T) { newProxyFixture(t, "", nil).runAction(name, table[name], everyRequest) })
+				inBubble(t, func(t *testing.T) { newProxyFixture(t, nil).runAction(name, table[name], everyRequest) })
 			})
 		}
 	}
@@ -140,7 +137,7 @@ func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 // writes back.
 func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := newProxyFixture(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
+		f := newProxyFixture(t, func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
 				gate.ServeHTTP(answer, r)
@@ -166,7 +163,7 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 // internal/e2e/released also runs this test, with a gate of a release that does not send vault.HeaderGate.
 func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	t.Parallel()
-	f := newProxyFixture(t, *gateProgram, nginxFrontend(t))
+	f := newProxyFixture(t, nginxFrontend(t))
 	f.runActions(oneFault(), holderActions, companyActions)
 	for _, name := range []string{"grant revoke", "vault put", "vault get", "vault rm"} {
 		f.runAction(name, holderActions[name], everyFault)

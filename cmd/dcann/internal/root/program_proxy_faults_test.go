@@ -61,7 +61,7 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 // disturbs each request.
 func TestNoFalseSuccessAtProxyFault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		f := newProxyFixture(t, "", nil)
+		f := newProxyFixture(t, nil)
 		turn := 0
 		for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 			for _, name := range slices.Sorted(maps.Keys(table)) {

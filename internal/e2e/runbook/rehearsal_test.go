@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package released_test
+package runbook
 
 import (
 	"crypto/sha256"
@@ -21,51 +21,66 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
+// backupTarget is a server of production. command is the word before "backup" or "restore" on the command
+// line, and is empty for a node.
+type backupTarget struct{ name, command, settings, data string }
+
+var backupTargets = []backupTarget{
+	{"connector", "connector", "connector/connector.yaml", "connector/data"},
+	{"gate", "gate", "gate.yaml", "gate"},
+	{"xa/n1", "", "xa/n1/node.yaml", "xa/n1/data"},
+}
+
 // production is a registry, a gate on PostgreSQL and MinIO, and a connector on PostgreSQL with a webhook that waits.
 type production struct {
-	*site
-	grants
+	*sitetest.Site
+	sitetest.Gate
+	connector sitetest.Connector
+	customers []any // as the connector first listed them
 	endpoint  string
 	databases []string
 }
 
 func startProduction(t *testing.T) *production {
 	database := storagetest.Postgres(t)
-	p := &production{site: newSite(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
-	p.env = append(p.env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
+	p := &production{Site: sitetest.New(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
+	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
 
-	p.save("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
+	p.Save("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
 		"\nstore: "+p.databases[0])
-	p.grants = p.startGate("--config gate.yaml")
-	p.run("gate upgrade --config gate.yaml") // a shared store needs it for the connector's grants
+	p.Gate = p.StartGate("--config gate.yaml")
+	p.Run("gate upgrade --config gate.yaml") // a shared store needs it for the connector's grants
 
-	p.storeConnector()
+	p.connector = p.StartConnector()
+	p.customers = p.Customers(p.connector.API)
+	p.Run("connector backup --config connector/connector.yaml --to connector.backup")
 
 	// Move the connector from its file to PostgreSQL, by restoring its backup there.
-	line := p.stopServer("connector", syscall.SIGKILL)
-	p.must(os.Remove(p.path("connector/data/connector.db")))
-	p.save("connector/connector.yaml", p.read("connector/connector.yaml")+"\nstore: "+p.databases[1])
+	line := p.StopServer("connector", syscall.SIGKILL)
+	p.Must(os.Remove(p.Path("connector/data/connector.db")))
+	p.Save("connector/connector.yaml", p.Read("connector/connector.yaml")+"\nstore: "+p.databases[1])
 
-	restored := proc.Run(t, p.command("connector restore --config connector/connector.yaml connector.backup"))
-	p.must(restored.Err())
-	for _, want := range []string{localhost(p.text("application")) + "; events that wait: 1", "call the vault " + p.vault} {
+	restored := proc.Run(t, p.Command("connector restore --config connector/connector.yaml connector.backup"))
+	p.Must(restored.Err())
+	for _, want := range []string{sitetest.Localhost(p.connector.Application) + "; events that wait: 1", "call the vault " + p.Vault} {
 		if !strings.Contains(restored.Stderr, want) {
 			t.Errorf("the connector's restore says %q, want %q", restored.Stderr, want)
 		}
 	}
 
-	p.start("connector", "%s", line)
+	p.Start("connector", "%s", line)
 	return p
 }
 
 // contents returns a digest of each file, database and object. It changes also if the same bytes are written again.
 func (p *production) contents() map[string]string {
-	ctx := p.t.Context()
+	ctx := p.T.Context()
 	all := map[string]string{}
-	p.must(filepath.Walk(p.dir, func(path string, info fs.FileInfo, err error) error {
+	p.Must(filepath.Walk(p.Dir, func(path string, info fs.FileInfo, err error) error {
 		if err == nil {
 			content, _ := os.ReadFile(path) // a directory or a socket has none
 			all[path] = fmt.Sprintf("%x %s %s", sha256.Sum256(content), info.Mode(), info.ModTime())
@@ -75,19 +90,19 @@ func (p *production) contents() map[string]string {
 
 	for i, url := range p.databases {
 		conn, err := pgx.Connect(ctx, url)
-		p.must(err)
+		p.Must(err)
 		var sum string
 		const query = "select md5(string_agg(xmin::text || md5(key) || md5(value), '' order by key)) from dcann_gate_rows"
-		p.must(conn.QueryRow(ctx, query).Scan(&sum))
-		p.must(conn.Close(ctx))
+		p.Must(conn.QueryRow(ctx, query).Scan(&sum))
+		p.Must(conn.Close(ctx))
 		all[fmt.Sprint("database ", i)] = sum
 	}
 
 	client, err := minio.New(strings.TrimPrefix(p.endpoint, "http://"),
 		&minio.Options{Creds: credentials.NewStaticV4("gate", storagetest.Password, "")})
-	p.must(err)
+	p.Must(err)
 	for object := range client.ListObjectsIter(ctx, "vault", minio.ListObjectsOptions{Recursive: true}) {
-		p.must(object.Err)
+		p.Must(object.Err)
 		all["object "+object.Key] = fmt.Sprint(object.ETag, object.LastModified)
 	}
 	return all
@@ -97,7 +112,7 @@ func (p *production) contents() map[string]string {
 // listeners and connections.
 func (p *production) pause() (contents map[string]string) {
 	p.signalAll(syscall.SIGSTOP)
-	p.await(testkit.Condition("production to rest", func() bool {
+	p.Await(testkit.Condition("production to rest", func() bool {
 		earlier := contents
 		contents = p.contents()
 		return maps.Equal(earlier, contents)
@@ -106,21 +121,21 @@ func (p *production) pause() (contents map[string]string) {
 }
 
 func (p *production) signalAll(signal syscall.Signal) {
-	for _, server := range p.running {
+	for _, server := range p.Running {
 		server.Signal(signal)
 	}
 }
 
 // traced runs a command that must succeed, and returns its output and the sockets that it has connected or sent to.
 func (p *production) traced(format string, args ...any) (out string, calls []string) {
-	log := filepath.Join(p.t.TempDir(), "calls")
-	cmd := p.command(fmt.Sprintf(format, args...))
-	cmd.Path = testkit.Tool(p.t, "strace")
+	log := filepath.Join(p.T.TempDir(), "calls")
+	cmd := p.Command(fmt.Sprintf(format, args...))
+	cmd.Path = testkit.Tool(p.T, "strace")
 	cmd.Args = slices.Concat([]string{"strace", "-f", "-o", log, "-e", "trace=network"}, cmd.Args)
-	out = proc.Output(p.t, cmd)
+	out = proc.Output(p.T, cmd)
 
 	text, err := os.ReadFile(log)
-	p.must(err)
+	p.Must(err)
 	return out, regexp.MustCompile(`(connect|send\w*)\(.*`).FindAllString(string(text), -1)
 }
 
@@ -137,16 +152,16 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 	}
 
 	// Make changes that the backups lack.
-	p.save("later", "the file later")
-	p.run("vault put purchases later")
-	p.run("grant revoke %s", p.revocable)
+	p.Save("later", "the file later")
+	p.Run("vault put purchases later")
+	p.Run("grant revoke %s", p.Revocable)
 
 	before := p.pause()
 
 	// Each rehearsal reports what startProduction has made: two holders, the vault, the shop and the connector's company.
 	findings := map[string]string{
 		"connector": "customers: 1; permissions: 1",
-		"gate":      p.vault,
+		"gate":      p.Vault,
 		"xa/n1":     "passports: 2; organisations: 3",
 	}
 
@@ -171,7 +186,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 
 	// Production goes on with all its data.
 	p.signalAll(syscall.SIGCONT)
-	p.awaitText(p.readyz, "")
-	p.expectOutput("the file later", "vault get purchases/later")
-	p.expectPreserved("customers", p.notes.Shown["customers"], p.customers(p.text("api")))
+	p.AwaitText(p.Readyz, "")
+	p.ExpectOutput("the file later", "vault get purchases/later")
+	p.ExpectPreserved("customers", p.customers, p.Customers(p.connector.API))
 }

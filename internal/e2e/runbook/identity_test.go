@@ -1,0 +1,257 @@
+//go:build e2e && linux
+
+package runbook
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// identityScene is three nodes, a provider with its gate, a customer, a company with a grant, and a resolver.
+type identityScene struct {
+	*sitetest.Site
+	sitetest.Gate
+	nodes    []string // the URLs of n1, n2 and n3
+	resolver string
+	customer string
+}
+
+// A provider changes its identity with approvals. Its customer's endpoint must never be missing.
+func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
+	t.Parallel()
+	s := startIdentityScene(t)
+	const backup = "backup --config xa/n2/node.yaml --dir backups --min-free 1MiB"
+	s.Must(os.Mkdir(s.Path("backups"), 0o700))
+	s.Run(backup)
+	w := s.watch()
+
+	// A follower takes the approval, and another applies the whole change.
+	domain := sitetest.Localhost(strings.Split(s.Readyz, "/")[2])
+	s.prepareChange("Renamed", "--role provider,attestor --domain "+domain)
+	s.lead("n1")
+	w.strict.Store(true)
+	s.ExpectOutput("accredited", "submit --registry %s Renamed.signed", s.nodes[1])
+	s.AwaitText(s.nodes[2]+"/v1/records/"+s.Vault, domain)
+	s.awaitResolver("attestor", w)
+	w.strict.Store(false)
+	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
+
+	s.killLeaderAtEachStep(w)
+
+	// A new policy withdraws the key that has signed the approval.
+	s.NewKeys("next")
+	s.Run("policy next --key xa/accreditation.pem --accreditation next.pem --out next.jwt")
+	s.prepareChange("BesidePolicy", "")
+	s.submitBeside("BesidePolicy", "policy submit --config xa/n1/node.yaml next.jwt")
+	s.awaitResolver("", w)
+	w.stop()
+
+	s.Must(os.Rename(s.Path("next.pem"), s.Path("xa/accreditation.pem")))
+	s.prepareChange("BesideRevocation", "")
+	s.submitBeside("BesideRevocation", "org status --yes --accreditation-key xa/accreditation.pem --status revoked "+s.Vault)
+	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", `"status":"revoked"`)
+	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
+
+	// A restore checks the state's hash after each change file. All approvals come after the only full backup.
+	changes := s.Run(backup + " --changes")
+	if files, _ := filepath.Glob(s.Path("backups/*.backup")); len(files) != 1 {
+		t.Fatalf("the full backups are %v, beside %s: expected one", files, changes)
+	}
+	s.ExpectOutput("with its changes up to", "restore --rehearse scratch backups")
+	s.Run("audit --trust trust.txt --data auditor --once %s", s.nodes[0])
+}
+
+func startIdentityScene(t *testing.T) identityScene {
+	s := identityScene{Site: sitetest.New(t)}
+	s.nodes = s.InitCluster("xa", 3)
+	s.Env = append(s.Env, "DCANN_REGISTRY="+strings.Join(s.nodes, ","))
+	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
+		s.Serve(node)
+	}
+	s.AwaitHealthy(s.nodes)
+
+	s.Gate = s.AddGate("--refresh 1s")
+	s.Run("vault add shown --visibility public --class Interest --provider %s", s.Vault)
+	s.customer = sitetest.DIDPattern.FindString(s.Run("passport show"))
+
+	address := s.Address()
+	s.Start("resolver", "resolver --trust trust.txt --data resolver --listen %s --min-free 32MiB", address)
+	s.resolver = "http://" + address
+	s.AwaitText(s.customerAt(s.resolver), `"endpoints":`)
+	return s
+}
+
+// customerAt returns the URL of a lookup that no cache answers.
+func (s identityScene) customerAt(server string) string {
+	return server + "/v1/records/" + s.customer + "?consistency=linearizable"
+}
+
+func (s identityScene) lead(node string) {
+	s.T.Helper()
+	s.Await(func() error { return s.EnsureLeader(node) })
+	s.AwaitHealthy(s.nodes)
+}
+
+// prepareChange takes the steps of the provider and the operator for a new name, up to the file NAME.signed.
+func (s identityScene) prepareChange(name, flags string) {
+	s.T.Helper()
+	s.Run("org update --unsigned %s.json --name %[1]s %s %s", name, flags, s.Vault)
+	s.Run("sign --yes --key vault.pem --out %s.update %[1]s.json", name)
+	s.Run("org accredit --unsigned %s.decision %[1]s.update", name)
+	s.Run("sign --yes --key xa/accreditation.pem --out %s.signed %[1]s.decision", name)
+}
+
+// isNamed reports whether the provider has a name. It fails the test if the provider is pending.
+func (s identityScene) isNamed(name string) bool {
+	s.T.Helper()
+	record := s.AwaitText(s.nodes[1]+"/v1/records/"+s.Vault+"?consistency=linearizable", "")
+	if strings.Contains(record, string(registry.OrgPending)) {
+		s.T.Fatalf("half of a change is applied: %s", record)
+	}
+	return strings.Contains(record, `"name":"`+name+`"`)
+}
+
+// postApproval sends the approval in NAME.signed to n1, once, and returns the status of the answer.
+func (s identityScene) postApproval(name string) int {
+	s.T.Helper()
+	text, err := os.ReadFile(s.Path(name + ".signed"))
+	s.Must(err)
+	var file struct{ Decisions []wire.Approval }
+	s.Must(json.Unmarshal(text, &file))
+	body, err := wire.Encode(file.Decisions[0])
+	s.Must(err)
+
+	res, err := (&http.Client{Timeout: sitetest.Timeout}).Post(s.nodes[0]+wire.PathApprovals, wire.TypeJSON, strings.NewReader(string(body)))
+	s.Must(err)
+	s.Must(res.Body.Close())
+	return res.StatusCode
+}
+
+// killLeaderAtEachStep kills the leader before an approval arrives, while it is not committed, and after its answer.
+func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
+	signalFollowers := func(signal syscall.Signal) {
+		for _, node := range []string{"xa/n2", "xa/n3"} {
+			s.Running[node].Signal(signal)
+		}
+	}
+
+	for _, step := range []string{"Unsent", "Uncommitted", "Answered"} {
+		s.prepareChange(step, "")
+		s.lead("n1")
+		switch step {
+		case "Uncommitted": // the outcome is unknown, and the followers may find the entry when they go on
+			signalFollowers(syscall.SIGSTOP)
+			s.postApproval(step)
+		case "Answered":
+			s.Await(testkit.Condition("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
+		}
+		line := s.StopServer("xa/n1", syscall.SIGKILL)
+		signalFollowers(syscall.SIGCONT)
+
+		if named := s.isNamed(step); step != "Uncommitted" && named != (step == "Answered") {
+			s.T.Errorf("after the kill at the step %s, the provider has the new name: %t", step, named)
+		}
+		s.ExpectOutput("accredited", "submit %s.signed", step)
+		s.awaitResolver(step, w)
+		s.Start("xa/n1", "%s", line)
+		s.AwaitHealthy(s.nodes)
+	}
+}
+
+// submitBeside sends an approval while another command runs. The provider must have the new name just if the approval is taken.
+func (s identityScene) submitBeside(name, other string) {
+	s.T.Helper()
+	var beside sync.WaitGroup
+	beside.Go(func() {
+		if _, err := s.Try("%s", other); err != nil {
+			s.T.Error(err)
+		}
+	})
+	_, err := s.Try("submit %s.signed", name)
+	beside.Wait()
+
+	if named := s.isNamed(name); named != (err == nil) {
+		s.T.Errorf("submit: %v, and the provider is named %s: %t", err, name, named)
+	}
+}
+
+// awaitResolver waits until the resolver shows a text in the provider's record, and until the watch has made a further round.
+func (s identityScene) awaitResolver(text string, w *lookupWatch) {
+	s.T.Helper()
+	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)
+
+	for i := range w.rounds {
+		want := w.rounds[i].Load() + 2 // the first may have begun before
+		s.Await(testkit.Condition("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
+	}
+}
+
+// lookupWatch looks the customer up at the resolver and at n2, and has the company read through the gate, again and again.
+type lookupWatch struct {
+	strict atomic.Bool     // the registry has a leader, so each lookup must get an answer
+	rounds [3]atomic.Int64 // the successes of each
+	stop   func()
+}
+
+func (s identityScene) watch() *lookupWatch {
+	w := new(lookupWatch)
+	lookUp := func(server string) bool {
+		strict := w.strict.Load()
+		status, body, err := sitetest.Get(s.customerAt(server))
+		answered := status == http.StatusOK
+		if answered && !strings.Contains(body, `"endpoints":`) || !answered && strict && w.strict.Load() {
+			s.T.Errorf("%s: %d %s %v: expected the customer's endpoint", server, status, body, err)
+		}
+		return answered
+	}
+
+	read := func() bool {
+		out, err := proc.Check(s.T.Context(), s.Command("fetch get --key shop-sign.pem first.grant kept"))
+		if s.T.Context().Err() == nil && (err != nil || !strings.Contains(out, "the file kept")) {
+			s.T.Errorf("a read through the gate: %q, %v", out, err)
+		}
+		return true
+	}
+
+	stop := make(chan struct{})
+	var running sync.WaitGroup
+	for i, try := range []func() bool{
+		func() bool { return lookUp(s.resolver) },
+		func() bool { return lookUp(s.nodes[1]) },
+		read,
+	} {
+		running.Go(func() {
+			for {
+				if try() {
+					w.rounds[i].Add(1)
+				}
+				select {
+				case <-time.After(50 * time.Millisecond): // leaves processor time to the servers
+				case <-stop:
+					return
+				}
+			}
+		})
+	}
+
+	w.stop = sync.OnceFunc(func() {
+		close(stop)
+		running.Wait()
+	})
+	s.T.Cleanup(w.stop)
+	return w
+}

@@ -1,0 +1,131 @@
+package sitetest
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+
+	"golang.org/x/oauth2"
+)
+
+// Visit sends a form, or GET without one. It follows no redirect, and returns the answer's body and location.
+func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body, location string) {
+	s.T.Helper()
+	c := &http.Client{Jar: jar, Timeout: Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	var res *http.Response
+	var err error
+	if form == nil {
+		res, err = c.Get(address)
+	} else {
+		res, err = c.PostForm(address, form)
+	}
+
+	s.Must(err)
+	defer res.Body.Close()
+	text, err := io.ReadAll(res.Body)
+	s.Must(err)
+	if res.StatusCode >= 400 {
+		s.T.Fatalf("%s: %s\n%s", address, res.Status, text)
+	}
+	return string(text), res.Header.Get("Location")
+}
+
+// Field returns the value of a form's field in a page.
+func (s *Site) Field(page, name string) string {
+	s.T.Helper()
+	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(page)
+	if m == nil {
+		s.T.Fatalf("the page has no field %s:\n%s", name, page)
+	}
+	return m[1]
+}
+
+// RefuseWebhooks is an application that takes no webhook, so the connector keeps their events on any date. The function
+// that it returns waits for the next one.
+func (s *Site) RefuseWebhooks(address string) (next func() []any) {
+	l, err := net.Listen("tcp", address)
+	s.Must(err)
+	bodies := make(chan string)
+
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, err := io.ReadAll(r.Body); err == nil {
+			select {
+			case bodies <- string(body):
+			case <-r.Context().Done():
+			}
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})}
+
+	go server.Serve(l)
+	s.T.Cleanup(func() { server.Close() })
+	return func() []any {
+		select {
+		case body := <-bodies:
+			return s.JSONValues(body)
+		case <-time.After(Timeout):
+			s.T.Fatal("no webhook comes")
+			return nil
+		}
+	}
+}
+
+// A Connector is what StartConnector has made.
+type Connector struct {
+	Company                  string
+	Public, API, Application string // addresses
+	Webhook                  []any  // the event of the login, which the application refuses
+}
+
+// StartConnector signs the holder of StartGate in at a new connector, with a permission for purchases.
+func (s *Site) StartConnector() Connector {
+	public := s.AddressOn("127.0.0.1")
+	api := s.AddressOn("127.0.0.1")
+	application := s.AddressOn("127.0.0.1")
+	issuer := "http://" + Localhost(public)
+	callback := "http://" + Localhost(application) + "/callback"
+	s.Run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
+		issuer, callback, Localhost(application))
+	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
+	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", company)
+	s.Run("wallet init --wallet dora --sheet dora.txt") // it waits for its proof, so the accreditation is proved too
+	webhook := s.RefuseWebhooks(application)
+	s.Start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
+	s.AwaitText(issuer+"/readyz", "")
+
+	// Sign in as a browser would: start the login, choose a wallet, and approve there.
+	jar, _ := cookiejar.New(nil)
+	page, _ := s.Visit(jar, issuer+"/authorize?"+url.Values{
+		"client_id":             {"app"},
+		"redirect_uri":          {callback},
+		"response_type":         {"code"},
+		"scope":                 {"openid purchases"},
+		"code_challenge_method": {"S256"},
+		"code_challenge":        {oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())},
+	}.Encode(), nil)
+
+	_, link := s.Visit(jar, issuer+"/wallet", url.Values{"login": {s.Field(page, "login")}, "wallet": {"https://wallet.example/"}})
+	if _, back := s.Visit(jar, s.Run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
+		s.T.Fatalf("the login ends at %s, want a code", back)
+	}
+
+	return Connector{Company: company, Public: public, API: api, Application: application, Webhook: webhook()}
+}
+
+// Customers asks the connector's API.
+func (s *Site) Customers(api string) []any {
+	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
+	s.Must(err)
+	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))
+	res, err := (&http.Client{Timeout: Timeout}).Do(r)
+	s.Must(err)
+	defer res.Body.Close()
+	body, err := io.ReadAll(res.Body)
+	s.Must(err)
+	return s.JSONValues(string(body))
+}

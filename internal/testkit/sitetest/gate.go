@@ -1,0 +1,71 @@
+package sitetest
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// A Gate is what StartGate has made: a holder with one file, which a shop has read under two grants.
+type Gate struct {
+	Line        string // the line that starts it
+	Readyz      string
+	Vault, Shop string
+	Revocable   string // the name of the grant in first.grant; second.grant has the other
+}
+
+// Localhost returns an address of 127.0.0.1 as the record of a test country may have it.
+func Localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
+
+// StartGate starts a node and a gate with the program in use, and stores the files "kept" and "deleted" and two grants.
+func (s *Site) StartGate(flags ...string) Gate {
+	s.T.Helper()
+	s.OneNode()
+	return s.AddGate(flags...)
+}
+
+// AddGate is StartGate for a registry xa that runs already.
+func (s *Site) AddGate(flags ...string) (g Gate) {
+	s.T.Helper()
+	s.Save("trust.txt", s.Run("trust"))
+	s.Env = append(s.Env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+Timeout.String())
+
+	s.NewKeys("vault", "vault-sign")
+	address := s.AddressOn("127.0.0.1")
+	g.Vault = s.Run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
+		Localhost(address))
+	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
+	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", g.Vault)
+	g.Shop = s.NewShop()
+	s.Run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
+
+	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
+		g.Vault, address)
+	for _, flag := range flags {
+		g.Line += " " + flag
+	}
+
+	g.Readyz = "http://" + address + "/dcann/readyz"
+	s.Start("gate", "%s", g.Line)
+	s.AwaitText(g.Readyz, "")
+
+	s.Run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", g.Vault)
+	for _, name := range []string{"kept", "deleted"} {
+		s.Save(name, "the file "+name)
+		s.Run("vault put purchases %s", name)
+	}
+
+	s.Run("vault rm purchases/deleted")
+	for _, file := range []string{"second.grant", "first.grant"} {
+		link := s.Run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, g.Shop)
+		back := s.Run("grant approve --yes %s", link)
+		s.Save(file, s.Run("fetch grant --key shop-sign.pem %s %s", link, back))
+		s.ExpectOutput("the file kept", "fetch get --key shop-sign.pem %s kept", file)
+		_, g.Revocable, _ = strings.Cut(back, "grant=")
+		g.Revocable, _, _ = strings.Cut(g.Revocable, "&")
+	}
+	return g
+}
+
+// DIDPattern finds an identifier in a text.
+var DIDPattern = regexp.MustCompile(`did:dcann:\w+:\w+`)

@@ -1,0 +1,110 @@
+package sitetest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// InitCluster writes the settings of a registry into a directory named as its country, and returns the URLs of its
+// nodes n1, n2 and so on. The recovery window is a second, so that passports can be erased and moved.
+func (s *Site) InitCluster(country string, nodes int) (urls []string) {
+	s.T.Helper()
+	line := fmt.Sprintf("cluster init --dir %s --country %[1]s --log-host %[1]s.example --recovery-window 1s", country)
+	for i := range nodes {
+		public := s.Address()
+		line += fmt.Sprintf(" --node n%d=%s,%s", i+1, s.Address(), public)
+		urls = append(urls, "http://"+public)
+	}
+
+	s.Run("%s", line)
+	s.Registries[country] = urls[0]
+	return urls
+}
+
+// Serve starts a node, such as xa/n1.
+func (s *Site) Serve(node string) {
+	s.T.Helper()
+	s.Start(node, "serve --config %s/node.yaml --min-free 32MiB", node)
+}
+
+// OneNode founds the country xa, starts its only node, and directs all commands to it.
+func (s *Site) OneNode() (url string) {
+	s.T.Helper()
+	url = s.InitCluster("xa", 1)[0]
+	s.Env = append(s.Env, "DCANN_REGISTRY="+url)
+	s.Serve("xa/n1")
+	s.AwaitText(url+"/readyz", "")
+	return url
+}
+
+// NewKeys makes the key file NAME.pem for each name.
+func (s *Site) NewKeys(names ...string) {
+	s.T.Helper()
+	for _, name := range names {
+		s.Run("key new --out %s.pem", name)
+	}
+}
+
+// NewVault registers a provider in xa, and has it accredited.
+func (s *Site) NewVault() (id string) {
+	s.T.Helper()
+	s.NewKeys("vault", "vault-sign")
+	id = s.Run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint https://vault.example/")
+	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	return id
+}
+
+// NewShop registers a company with a use in xa, and has it accredited.
+func (s *Site) NewShop() (id string) {
+	s.T.Helper()
+	s.NewKeys("shop", "shop-sign")
+	id = s.Run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
+		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
+	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	return id
+}
+
+// PublicStrand has the flags of a public strand for purchases.
+const PublicStrand = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
+
+// NewCustomer creates a passport with a public strand that is not yet accepted.
+func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry.Digest) {
+	s.NewKeys(name)
+	id = s.Run("passport create --registry %s --rotation %s.pem", node, name)
+	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s", node, name, vault, PublicStrand, id))
+}
+
+// Overview returns the output of dcann cluster status at n1.
+func (s *Site) Overview() (o wire.Overview, err error) {
+	out, err := s.Try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
+	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
+}
+
+// AwaitHealthy waits until all nodes are ready, and n1 reports them as healthy voters.
+func (s *Site) AwaitHealthy(urls []string) {
+	s.T.Helper()
+	for _, url := range urls {
+		s.AwaitText(url+"/readyz", "")
+	}
+	s.Await(func() error {
+		o, err := s.Overview()
+		if len(o.Nodes) != len(urls) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
+			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(urls))
+		}
+		return err
+	})
+}
+
+// EnsureLeader returns nil if the node leads. Otherwise it asks for that.
+func (s *Site) EnsureLeader(name string) error {
+	if o, err := s.Overview(); err != nil || o.Leader == name {
+		return err
+	}
+	_, err := s.Try("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)
+	return errors.Join(fmt.Errorf("%s does not lead", name), err)
+}
