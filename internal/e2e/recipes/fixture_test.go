@@ -30,6 +30,8 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 // fixture is a company's project outside the checkout, and the servers that the manual starts.
 type fixture struct {
 	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
+	recipes   string            // the checkout whose docs/recipes the project has
+	libraries string            // the checkout whose libraries it installs
 	compilers map[string]string // the paths of tsc, by a name for its version
 	variables map[string]string // of the shell in which the page was typed
 	prefix    []string          // runs a command in the fixture's namespaces, if it has any
@@ -47,16 +49,22 @@ func newFixture(t *testing.T) *fixture {
 // it, where npm leaves them alone and Node.js finds them.
 func newProject(t *testing.T) *fixture {
 	t.Helper()
-	s := &fixture{dir: filepath.Join(t.TempDir(), "project")}
-	check(t, os.CopyFS(s.dir, os.DirFS(suite+"/testdata")))
-	check(t, os.CopyFS(s.dir, os.DirFS("docs/recipes")))
+	return newProjectFrom(t, e2e.Root(), e2e.Root())
+}
 
-	libraries, err := filepath.Abs(suite + "/node_modules")
+// newProjectFrom is newProject with the recipes and the libraries of other checkouts.
+func newProjectFrom(t *testing.T, recipes, libraries string) *fixture {
+	t.Helper()
+	s := &fixture{dir: filepath.Join(t.TempDir(), "project"), recipes: recipes, libraries: libraries}
+	check(t, os.CopyFS(s.dir, os.DirFS(suite+"/testdata")))
+	check(t, os.CopyFS(s.dir, os.DirFS(recipes+"/docs/recipes")))
+
+	modules, err := filepath.Abs(suite + "/node_modules")
 	check(t, err)
-	if _, err := os.Stat(filepath.Join(libraries, ".package-lock.json")); err != nil {
+	if _, err := os.Stat(filepath.Join(modules, ".package-lock.json")); err != nil {
 		npm(t, suite, "ci", "--ignore-scripts")
 	}
-	check(t, os.Symlink(libraries, filepath.Join(s.dir, "..", "node_modules")))
+	check(t, os.Symlink(modules, filepath.Join(s.dir, "..", "node_modules")))
 	return s
 }
 
@@ -66,8 +74,8 @@ func (s *fixture) install(t *testing.T) {
 
 	// Packing writes into the package's directory, so it gets a copy.
 	source := t.TempDir()
-	const copyClient = `tar -cf - --exclude node_modules LICENSE registry/client/js | tar -C "$1" -xf -`
-	proc.Output(t, exec.Command("bash", "-o", "pipefail", "-c", copyClient, "bash", source))
+	const copyClient = `tar -C "$2" -cf - --exclude node_modules LICENSE registry/client/js | tar -C "$1" -xf -`
+	proc.Output(t, exec.Command("bash", "-o", "pipefail", "-c", copyClient, "bash", source, s.libraries))
 	client := filepath.Join(source, "registry", "client", "js")
 	npm(t, client, "ci", "--ignore-scripts")
 	npm(t, client, "pack", "--pack-destination", s.dir)

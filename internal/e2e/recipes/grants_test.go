@@ -4,7 +4,6 @@ package recipes
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -18,9 +17,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
 )
-
-// programBlock finds a program whose first line is its name.
-var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
 
 // testPagesShowRecipes checks that the code on the company's page is a part of docs/recipes/shop.mjs.
 func testPagesShowRecipes(t *testing.T) {
@@ -79,8 +75,8 @@ func (s *fixture) testGrants(t *testing.T) {
 		"jsonwebtoken": {"node", "verify-jsonwebtoken.mjs"},
 		"did-jwt":      {"node", "verify-did-jwt.mjs"},
 		"PyJWT":        {"/usr/bin/python3", "verify.py"},
-		"golang-jwt":   {build(t, "docs/recipes/golang-jwt")},
-		"jwx":          {build(t, "docs/recipes/jwx")},
+		"golang-jwt":   {build(t, s.recipes+"/docs/recipes/golang-jwt")},
+		"jwx":          {build(t, s.recipes+"/docs/recipes/jwx")},
 	} {
 		t.Run(library, func(t *testing.T) {
 			t.Parallel()
@@ -130,27 +126,6 @@ func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 	h.approve(t)
 	r.expectOutput(t, "the first try with her new device", h.grant.Text(), passport, url)
 	r.expectRefusal(t, "her lost device after that", first.Text(), passport)
-}
-
-// testEarlierRecipes runs the programs that companies have copied from the manual of a74ec59 on today's grant.
-func (s *fixture) testEarlierRecipes(t *testing.T) {
-	dir := filepath.Join(s.dir, "earlier")
-	check(t, os.Mkdir(dir, 0o700))
-	page := proc.Output(t, exec.Command("git", "show", "a74ec590:docs/resolving.md"))
-	for _, block := range programBlock.FindAllStringSubmatch(page, -1) {
-		check(t, os.WriteFile(filepath.Join(dir, block[2]), []byte(block[1]), 0o600))
-	}
-	built := filepath.Join(dir, "verify")
-	proc.Output(t, exec.Command("go", "build", "-o", built, built+".go"))
-
-	for library, command := range map[string][]string{
-		"jose":    {"node", "earlier/verify-jose.mjs"},
-		"did-jwt": {"node", "earlier/verify-did-jwt.mjs"},
-		"PyJWT":   {"/usr/bin/python3", "earlier/verify.py"},
-		"jwx":     {built},
-	} {
-		recipe{s, command}.expectOutput(t, library, s.variables["grant"], s.variables["customer"], s.variables["vault"])
-	}
 }
 
 // testPythonArguments gives verify.py wrong arguments, a file with a grant, and a grant that the manual's grep must show

@@ -47,7 +47,7 @@ var intercepted = []language{
 // installWheel builds the wheel, and installs it in a virtual environment that has Debian's other packages.
 func (s *fixture) installWheel(t *testing.T) {
 	t.Helper()
-	proc.Output(t, exec.Command(build(t, "scripts/release/wheel"), ".", "v1.2.4-0.20270102030405-abcdef012345", s.dir))
+	proc.Output(t, exec.Command(build(t, "scripts/release/wheel"), s.libraries, "v1.2.4-0.20270102030405-abcdef012345", s.dir))
 	s.shell(t, `/usr/bin/python3 -m venv --without-pip --system-site-packages venv
 		venv/bin/python -m pip install --no-index ./dcann-*.whl
 		test -e venv/lib/python*/site-packages/dcann/py.typed`)

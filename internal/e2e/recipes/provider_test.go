@@ -23,17 +23,22 @@ import (
 // About half of these 105 signatures have a high s. A proof verifies only if the registry has stored the low form.
 func TestProviderWithStockLibraries(t *testing.T) {
 	t.Parallel()
+	testProviders(t, e2e.Root(), 5)
+}
+
+// testProviders runs the provider's recipes of a checkout.
+func testProviders(t *testing.T, recipes string, rounds int) {
 	for library, program := range map[string]string{"jose": "node provider.mjs", "PyJWT": "/usr/bin/python3 provider.py"} {
 		t.Run(library, func(t *testing.T) {
 			t.Parallel()
-			s := newProject(t)
+			s := newProjectFrom(t, recipes, e2e.Root())
 			s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
 				dcann serve --dev --country xz --data registry --http %[1]s &
 				dcann trust --retry 2m > trust.txt
 				`, testkit.Address(t)))
 			s.variables["program"] = program
 
-			for range 5 {
+			for range rounds {
 				s.doProvidersJob(t)
 			}
 			s.registerWithOtherInput(t)

@@ -26,7 +26,6 @@ func TestRecipes(t *testing.T) {
 		"grants":           s.testGrants,
 		"libraries":        s.testLibraries,
 		"Python arguments": s.testPythonArguments,
-		"earlier recipes":  s.testEarlierRecipes,
 		"did-resolver":     s.testDIDResolver,
 		"types":            s.testTypes,
 		"generated client": s.testGeneratedClient,

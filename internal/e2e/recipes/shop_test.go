@@ -76,15 +76,21 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 
 func (s *fixture) startShop(t *testing.T, l language, company string) *proc.Process {
 	t.Helper()
-	shop := proc.Start(t, s.shellCommand(`COMPANY=$1 SITE=http://$domain exec `+l.shop, company))
-	check(t, shop.Await(t.Context(), func() error {
+	return s.startApp(t, `COMPANY=$1 SITE=http://$domain exec `+l.shop, company)
+}
+
+// startApp runs a company's web application, and waits until it listens at the address that the demo expects.
+func (s *fixture) startApp(t *testing.T, command string, args ...string) *proc.Process {
+	t.Helper()
+	app := proc.Start(t, s.shellCommand(command, args...))
+	check(t, app.Await(t.Context(), func() error {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(s.variables["APP_URL"], "http://"))
 		if err != nil {
 			return err
 		}
 		return conn.Close()
 	}))
-	return shop
+	return app
 }
 
 func (v visitor) dcann(args ...string) string {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -189,16 +190,16 @@ func (s statusScene) awaitRefusal(g *grant.Grant, reason grant.Reason) {
 	})
 }
 
-// expectOfRelease reads a.txt with the libraries of 0.18.0, which have no status. want is its content, or the error's reason.
+// expectOfRelease reads a.txt with the previous release's libraries. want is its content, or the error's reason.
 func (s statusScene) expectOfRelease(g *grant.Grant, want string) {
 	s.t.Helper()
-	released := s.releasedLibraries(s.t)
+	previous := s.releasedLibraries(s.t, released.Last())
 	for _, command := range []string{
 		`cp read.mjs "$1"; node "$1/read.mjs" "$2"`,
 		`PYTHONPATH=$1/registry/client/python /usr/bin/python3 -B read.py "$2"`,
 	} {
-		if got := s.shell(s.t, command, released, g.Text()); got != want {
-			s.t.Errorf("0.18.0, %s: got %q, want %q", command, got, want)
+		if got := s.shell(s.t, command, previous, g.Text()); got != want {
+			s.t.Errorf("the previous release, %s: got %q, want %q", command, got, want)
 		}
 	}
 }

@@ -9,17 +9,18 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// releasedLibraries returns a directory with the company libraries of 0.18.0. Node.js finds that client from there.
-func (s *fixture) releasedLibraries(t *testing.T) string {
+// releasedLibraries returns a directory with the company libraries of a release. Node.js finds that client from there.
+func (s *fixture) releasedLibraries(t *testing.T, release released.Release) string {
 	t.Helper()
 	dir := t.TempDir()
-	const extract = `git archive df07847e LICENSE registry/client/js registry/client/python | tar -C "$1" -xf -
+	const extract = `git archive "$2" LICENSE registry/client/js registry/client/python | tar -C "$1" -xf -
 		mkdir -p "$1/node_modules/@dcann"
 		ln -s "$1/registry/client/js" "$1/node_modules/@dcann/client"`
-	proc.Output(t, exec.Command("bash", "-eo", "pipefail", "-c", extract, "bash", dir))
+	proc.Output(t, exec.Command("bash", "-eo", "pipefail", "-c", extract, "bash", dir, string(release)))
 	return dir
 }
 
@@ -27,7 +28,7 @@ func (s *fixture) releasedLibraries(t *testing.T) string {
 func TestUpgradeReplacesLibraries(t *testing.T) {
 	t.Parallel()
 	s := newProject(t)
-	released := s.releasedLibraries(t)
+	older := s.releasedLibraries(t, "df07847e") // 0.18.0: the lack of status tells its code from today's
 	release := proc.Output(t, exec.Command("node", "-p", `require("./registry/client/js/package.json").version`))
 	version := "v" + strings.TrimSpace(release)
 	checkout, err := filepath.Abs(".")
@@ -40,9 +41,9 @@ func TestUpgradeReplacesLibraries(t *testing.T) {
 			python -c 'import dcann; print(hasattr(dcann.Company, "status"))'`
 
 		for _, step := range []struct{ source, version, hasStatus string }{
-			{released, "v0.0.0", "False"},
+			{older, "v0.0.0", "False"},
 			{checkout, version, "True"},
-			{released, version, "False"}, // stands for an earlier build of this release
+			{older, version, "False"}, // stands for an earlier build of this release
 			{checkout, version, "True"},
 		} {
 			proc.Output(t, exec.Command(builder, step.source, step.version, s.dir))
@@ -58,7 +59,7 @@ func TestUpgradeReplacesLibraries(t *testing.T) {
 			node --input-type=module -e 'import { Company } from "@dcann/client/company"; console.log("status" in Company.prototype)'`
 		s.shell(t, `echo '{}' > package.json`)
 
-		for _, step := range []struct{ source, hasStatus string }{{released, "false"}, {checkout, "true"}} {
+		for _, step := range []struct{ source, hasStatus string }{{older, "false"}, {checkout, "true"}} {
 			npm(t, filepath.Join(step.source, "registry", "client", "js"), "pack", "--ignore-scripts", "--pack-destination", s.dir)
 			if got := s.shell(t, install); got != step.hasStatus {
 				t.Fatalf("after the tarball from %s: has status is %s, want %s", step.source, got, step.hasStatus)
