@@ -109,7 +109,7 @@ func (f *bucketFixture) expectMessage(text string) {
 
 // The backup has more parts than the window, so buffers are used again.
 func TestLargeBackupInBucket(t *testing.T) {
-	content := make([]byte, uploadWindow+3*firstPartSize)
+	content := make([]byte, uploadWindow+3*minPartSize)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 
 	for name, start := range map[string]func(testing.TB) string{"MinIO": storagetest.MinIO, "SeaweedFS": storagetest.S3} {
@@ -118,7 +118,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 
 			// A backup that fails its check leaves neither an object nor parts.
 			failure := errors.New("the checksum is wrong")
-			if err := f.save(sourceOf(content[:2*firstPartSize], Good, failure)); !errors.Is(err, failure) {
+			if err := f.save(sourceOf(content[:2*minPartSize], Good, failure)); !errors.Is(err, failure) {
 				t.Fatalf("got %v: expected the source's failure", err)
 			}
 			left, err := f.admin.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
@@ -165,7 +165,7 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 	allow("ListBucket ListBucketVersions GetObject GetObjectVersion PutObject DeleteObject AbortMultipartUpload")
 
 	// One backup is hidden by a delete marker, and the other is overwritten.
-	contents := [][]byte{make([]byte, firstPartSize), []byte("second")}
+	contents := [][]byte{make([]byte, minPartSize), []byte("second")}
 	for _, content := range contents {
 		check(t, f.saveAndKeep(sourceOf(content, Good, nil), 1))
 	}
@@ -212,7 +212,7 @@ func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 	}
 
 	check(t, f.save(source(1, func() {})))
-	check(t, f.save(source(2*firstPartSize, func() { saveChanges("1-2") })))
+	check(t, f.save(source(2*minPartSize, func() { saveChanges("1-2") })))
 
 	f.requests.Store(0)
 	saveChanges("2-3")

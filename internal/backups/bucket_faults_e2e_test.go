@@ -29,7 +29,7 @@ import (
 
 func TestBackupOutlivesPassingFaults(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
-	content := make([]byte, firstPartSize+1)
+	content := make([]byte, minPartSize+1)
 	isComplete := func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }
 	isPart := func(r *http.Request) bool { return r.URL.Query().Has("partNumber") }
 

@@ -15,15 +15,21 @@ import (
 )
 
 const (
-	firstPartSize = 8 << 20
+	minPartSize = 8 << 20
 
-	// uploadWindow limits the bytes in flight, unless a single part is larger. Parallel parts keep a high-latency link busy.
+	// uploadWindow limits the bytes in flight, unless two parts are larger. Parallel parts keep a high-latency link busy.
 	uploadWindow = 48 << 20
 )
 
-// partSize doubles every 1,000 parts, so that 10,000 parts hold more than S3's limit of 5 TiB. A part is about a thousandth
-// of the bytes before it.
-func partSize(number int) int64 { return firstPartSize << ((number - 1) / 1000) }
+// errTooManyParts means that a file is far larger than expected.
+var errTooManyParts = errors.New("the file needs more parts than S3 allows")
+
+// partSize returns the size of all parts of an upload but the last, in whole MiB. Cloudflare R2 refuses parts of different
+// sizes. The parts have room for twice the expected size.
+func partSize(expected int64) int64 {
+	const mib = 1 << 20
+	return max(minPartSize, (2*expected/s3.MaxParts/mib+1)*mib)
+}
 
 // upload is a draft in a bucket. A file that fits in one part is sent in one request. A larger file is streamed as a
 // multipart upload, and needs no local disk.
@@ -34,7 +40,8 @@ type upload struct {
 
 	name      string     // the early name; commit may give a single-part file a different one
 	multipart *s3.Upload // nil until the first part is full, and after the commit
-	number    int        // the number of the part in buffer
+	partSize  int64
+	number    int // the number of the part in buffer
 	buffer    []byte
 	size      int64      // total bytes written
 	underWay  []sentPart // parts in flight, oldest first
@@ -45,14 +52,14 @@ type sentPart struct {
 	done   chan error
 }
 
-func (b *bucket) create(ctx context.Context, _, earlyName string) (draft, error) {
+func (b *bucket) create(ctx context.Context, _, earlyName string, expected int64) (draft, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	return &upload{ctx: ctx, cancel: cancel, bucket: b, name: earlyName, number: 1}, nil
+	return &upload{ctx: ctx, cancel: cancel, bucket: b, name: earlyName, partSize: partSize(expected), number: 1}, nil
 }
 
 func (u *upload) Write(p []byte) (written int, _ error) {
 	for written < len(p) {
-		room := partSize(u.number) - int64(len(u.buffer))
+		room := u.partSize - int64(len(u.buffer))
 		if room == 0 {
 			if err := u.nextPart(); err != nil {
 				return written, err
@@ -71,7 +78,7 @@ func (u *upload) Write(p []byte) (written int, _ error) {
 // nextPart sends the full buffer, and waits until the window allows another.
 func (u *upload) nextPart() error {
 	if u.number == s3.MaxParts {
-		return errors.New("it is too large for one object of S3: back up to a directory")
+		return errTooManyParts
 	}
 	if u.multipart == nil {
 		if err := u.begin(); err != nil {
@@ -81,11 +88,10 @@ func (u *upload) nextPart() error {
 
 	u.send()
 	u.number++
-	size := partSize(u.number)
 
-	free, err := u.await(max(1, int(uploadWindow/size)))
-	if int64(cap(free)) < size {
-		free = make([]byte, 0, size)
+	free, err := u.await(max(2, int(uploadWindow/u.partSize)))
+	if free == nil {
+		free = make([]byte, 0, u.partSize)
 	}
 	u.buffer = free[:0]
 	return err

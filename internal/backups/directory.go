@@ -86,7 +86,7 @@ func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 }
 
 // create also removes the partial files that killed backups left behind.
-func (d *directory) create(ctx context.Context, kind, _ string) (draft, error) {
+func (d *directory) create(ctx context.Context, kind, _ string, _ int64) (draft, error) {
 	var file *partialFile
 	var removed []string
 	err := d.disk.do(ctx, func() (err error) {

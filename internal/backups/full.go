@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/s3"
 )
 
 // This file makes a full backup.
@@ -63,7 +64,7 @@ func (j job) saveToFile(ctx context.Context) error {
 	}
 
 	name := filepath.Base(j.To)
-	file, err := j.store.create(ctx, name, name)
+	file, err := j.store.create(ctx, name, name, 0)
 	if err != nil {
 		return err
 	}
@@ -123,6 +124,19 @@ type savedBackup struct {
 
 // putDated stores a backup under a dated name. Its condition is ifGood, unless the source reports another.
 func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error) {
+	var size int64
+	for {
+		saved, err := j.tryPutDated(ctx, ifGood, &size)
+		if !errors.Is(err, errTooManyParts) || size > s3.MaxObject {
+			return saved, err
+		}
+		size = 4 * partSize(size) * s3.MaxParts
+		j.Say("the backup is far larger than the earlier ones, so its upload starts again with larger parts")
+	}
+}
+
+// tryPutDated is one attempt of putDated. It raises expectedSize to the size of the largest earlier backup.
+func (j job) tryPutDated(ctx context.Context, ifGood Condition, expectedSize *int64) (savedBackup, error) {
 	began := j.Now()
 
 	// List the destination first, because the server would time out while this job waits for a bucket.
@@ -143,13 +157,16 @@ func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error
 	expected.Condition = cmp.Or(expected.Condition, ifGood)
 	if expected.Series != "" {
 		saved.earlier = seriesIn(j.store, expected.Series, files)
+		for _, b := range saved.earlier.files {
+			*expectedSize = max(*expectedSize, b.Size)
+		}
 		if ifGood == Good {
 			saved.removed = j.expireBefore(ctx, &saved.earlier, expected)
 		}
 		saved.Backup = saved.earlier.next(began, expected, j.encrypted())
 	}
 
-	file, err := j.store.create(ctx, "backup", saved.Name)
+	file, err := j.store.create(ctx, "backup", saved.Name, *expectedSize)
 	if err != nil {
 		return savedBackup{}, err
 	}

@@ -46,7 +46,7 @@ func (j job) encrypted() bool { return len(j.encryptTo) > 0 }
 // put stores a file whose name is known in advance. copyTo writes and verifies the content. A failed put leaves no new file.
 // The error is fs.ErrExist if another run has stored a file with that name.
 func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) error) error {
-	file, err := j.store.create(ctx, kind, name)
+	file, err := j.store.create(ctx, kind, name, 0)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func TestLargeJournalInBucket(t *testing.T) {
 	f.output.Dir = bucket.location
 	f.output.Bucket = bucket.env.Bucket
 	f.choice.Bucket = bucket.env.Bucket
-	entries := strings.Repeat("1", firstPartSize)
+	entries := strings.Repeat("1", minPartSize)
 	f.backUp(firstGate, entries)
 
 	bucket.requests.Store(0)

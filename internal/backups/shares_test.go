@@ -88,7 +88,7 @@ func (d *racingDraft) commit(name string) error {
 func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	dir := t.TempDir()
 	j := job{store: newDirectory(quiet, dir, 0)}
-	file, err := j.store.create(t.Context(), "backup", "")
+	file, err := j.store.create(t.Context(), "backup", "", 0)
 	check(t, err)
 	defer file.discard()
 	check(t, writeRows(file))

@@ -25,8 +25,8 @@ type store interface {
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
 	// create starts a new file. A bucket must name a large file before it is complete, and then uses earlyName. A directory
-	// uses kind as the prefix of the temporary name.
-	create(ctx context.Context, kind, earlyName string) (draft, error)
+	// uses kind as the prefix of the temporary name. expected estimates the file's size, or is 0.
+	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove does not fail for a file that is gone.
 	remove(ctx context.Context, name string) error

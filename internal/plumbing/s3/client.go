@@ -107,7 +107,8 @@ func Connect(o Options) (*Client, error) {
 	}
 	c.Region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	c.Core.Client, err = minio.New(endpoint.Host, &minio.Options{
-		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: c.failover, MaxRetries: tries, Region: c.Region,
+		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: checkedNotFound{c.failover},
+		MaxRetries: tries, Region: c.Region,
 	})
 	if err != nil {
 		return nil, err

@@ -10,8 +10,11 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// MaxParts is how many parts S3 allows an object.
-const MaxParts = 10_000
+// The limits of an object.
+const (
+	MaxParts  = 10_000
+	MaxObject = 5 << 40 // bytes
+)
 
 // Part is the body of one request. It has a length and a checksum, and no streaming signature, so every server takes it.
 type Part struct {

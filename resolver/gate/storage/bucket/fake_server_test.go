@@ -192,6 +192,20 @@ func TestOutage(t *testing.T) {
 	}
 }
 
+// A proxy's 404 says nothing about a file. As ErrNotFound, it would make the gate mark intact files as damaged.
+func TestProxysNotFoundIsAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newFakeGoogleStore(t, http.NotFound)
+		_, openErr := s.Open(t.Context(), storagetest.Name())
+		_, markErr := s.ReadMark(t.Context(), "owner")
+		for name, err := range map[string]error{"Open": openErr, "ReadMark": markErr, "Delete": s.Delete(t.Context(), storagetest.Name())} {
+			if !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, storage.ErrNotFound) {
+				t.Errorf("%s = %v, want ErrUnavailable", name, err)
+			}
+		}
+	})
+}
+
 // The bucket is in eu-west-3, which the server reveals only in a redirect. Without a configured region, Open adopts that
 // one. With a wrong region, it fails and names the right one.
 func TestBucketInAnotherRegion(t *testing.T) {

@@ -1,0 +1,44 @@
+package s3
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"io"
+	"net/http"
+)
+
+// maxErrorDocument is how much of a 404's body is read.
+const maxErrorDocument = 64 << 10
+
+var errForeignNotFound = errors.New("the response is a 404 without an S3 error document, as from a proxy that has lost its route " +
+	"to the bucket's server, or from a wrong endpoint")
+
+// checkedNotFound turns a 404 that does not come from an S3 server into a failed request, for which IsUnavailable is true.
+// minio-go would report it as NoSuchKey, and callers would conclude that an intact object is gone.
+type checkedNotFound struct{ next http.RoundTripper }
+
+func (t checkedNotFound) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := t.next.RoundTrip(r)
+	if err != nil || response.StatusCode != http.StatusNotFound || r.Method == http.MethodHead { // a HEAD has no body
+		return response, err
+	}
+
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxErrorDocument))
+	if err != nil {
+		return nil, err
+	}
+
+	var document struct {
+		XMLName xml.Name `xml:"Error"`
+		Code    string
+	}
+	if xml.Unmarshal(body, &document) != nil || document.Code == "" {
+		return nil, errForeignNotFound
+	}
+
+	checked := *response
+	checked.Body = io.NopCloser(bytes.NewReader(body))
+	return &checked, nil
+}
