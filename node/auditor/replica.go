@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -46,7 +47,8 @@ type replica struct {
 	loaded bool
 	stale  bool // load must discard the state
 
-	rewindFailed bool // the former log's state has proved useless
+	rewindFailed          bool      // the former log's state has proved useless
+	formerUnreadableSince time.Time // zero unless the last rewind failed with errFormerUnreadable
 
 	activity  Activity
 	rechecked int64

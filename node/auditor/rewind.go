@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/registry/merkle"
@@ -21,6 +22,11 @@ import (
 
 // errNoRewind says that the former log's files are of no use. The new log is then audited from its first leaf.
 var errNoRewind = errors.New("the former log's state cannot be used")
+
+// errFormerUnreadable says that the system has refused to read the former log's files, which may be intact.
+var errFormerUnreadable = errors.New("cannot read the former log")
+
+const formerTimeout = 10 * time.Minute
 
 // rewindFormer gives l, which has no audited leaves yet, the prefix that it shares with the former log.
 func (a *Auditor) rewindFormer(ctx context.Context, s source, l *replica) error {
@@ -42,11 +48,29 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, l *replica) error 
 		l.stale = true
 		err = nil
 	}
+	err = l.adviseOnFormer(err, a.config.Now())
 	loadErr := l.load(ctx)
 	if err != nil {
 		return err
 	}
 	return loadErr
+}
+
+// adviseOnFormer adds the way out to the error of a rewind, once the former log has been unreadable for formerTimeout.
+func (l *replica) adviseOnFormer(err error, now time.Time) error {
+	if !errors.Is(err, errFormerUnreadable) {
+		l.formerUnreadableSince = time.Time{}
+		return err
+	}
+
+	if l.formerUnreadableSince.IsZero() {
+		l.formerUnreadableSince = now
+	}
+	if now.Sub(l.formerUnreadableSince) < formerTimeout {
+		return err
+	}
+	return fmt.Errorf("%w. If you cannot correct that, stop the auditor and move %s away: it then audits the new log from its first entry",
+		err, l.former.dir)
 }
 
 // isUnusable reports whether a rewind has failed because of the former log's files.
@@ -58,7 +82,7 @@ func isUnusable(err error) bool {
 // because the alternative takes days for a large log.
 func errFormerFile(err error) error {
 	if isOfSystem(err) {
-		return fmt.Errorf("cannot read the former log: %w", err)
+		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
 	}
 	return fmt.Errorf("%w: %v", errNoRewind, err)
 }
@@ -77,8 +101,11 @@ func (a *Auditor) copyFormerState(l *replica) error {
 	}
 	former := auditstore.New(a.fs, dir, a.config.Budget)
 	defer former.Close() // nothing is written to it
-	if err := former.Open(); err != nil {
-		return err // only auditstore.ErrDamaged is final
+	switch err := former.Open(); {
+	case errors.Is(err, auditstore.ErrDamaged): // only this is final
+		return err
+	case err != nil:
+		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
 	}
 
 	if err := l.state.Discard(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -186,6 +187,29 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 }
 
 // A zone's auditor has the logs of all countries in one directory.
+func TestLastingUnreadableFormerLogNamesTheWayOut(t *testing.T) {
+	t.Parallel()
+	l := &replica{former: storedLog{dir: "data/former"}}
+	unreadable := errFormerFile(syscall.EIO)
+	began := time.Now()
+
+	for _, step := range []struct {
+		after  time.Duration
+		err    error
+		advice bool
+	}{
+		{0, unreadable, false},
+		{formerTimeout, unreadable, true},
+		{formerTimeout, syscall.ENOSPC, false}, // the former log was read, so the count starts again
+		{2 * formerTimeout, unreadable, false},
+	} {
+		err := l.adviseOnFormer(step.err, began.Add(step.after))
+		if !errors.Is(err, step.err) || strings.Contains(err.Error(), "move data/former away") != step.advice {
+			t.Errorf("after %s: got %v, want advice: %t", step.after, err, step.advice)
+		}
+	}
+}
+
 func TestDamageInAnotherLogDoesNotHideFormerOne(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
