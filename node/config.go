@@ -83,9 +83,9 @@ type Config struct {
 	// Guard a replica like a voter: it has all the data, and can ask for changes of membership and leadership.
 	Replica bool
 
-	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry. It is
-	// removed only if at least three voters remain. Default 10 min, at least 30 s.
-	// To keep silent voters, write never, or -1s. Do that if the voters span several sites. 0 means the default.
+	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry, at least 30 s. It is
+	// removed only if at least three voters remain, and does not rejoin by itself. The default is never. Keep that if the voters
+	// span several sites, or one site can end up with a majority.
 	RemoveDeadAfter time.Duration
 
 	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are
@@ -287,7 +287,7 @@ func (c Config) withDefaults() Config {
 		c.ElectionTimeout = cluster.DefaultHeartbeatTimeout
 	}
 	if c.RemoveDeadAfter == 0 {
-		c.RemoveDeadAfter = cluster.DefaultRemoveDeadAfter
+		c.RemoveDeadAfter = -time.Second // never
 	}
 	if c.MinFree == 0 {
 		c.MinFree = DefaultMinFree

@@ -34,7 +34,6 @@ const (
 	DefaultMinFree          = 256 << 20
 	DefaultLogStall         = 10 * time.Second
 	DefaultLeaderWait       = 2 * time.Second
-	DefaultRemoveDeadAfter  = 10 * time.Minute
 	DefaultMaxUnsealed      = 8192
 	DefaultCompareEvery     = time.Minute
 
@@ -171,7 +170,7 @@ type Config struct {
 	Replica bool
 
 	// RemoveDeadAfter is how long a voter may be silent before it is removed from the cluster, provided that
-	// at least three voters remain. Negative: never.
+	// at least three voters remain. 0 or negative: never.
 	RemoveDeadAfter time.Duration
 
 	// CompareEvery is how often a leader compares the states of all members.
@@ -243,7 +242,6 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.EraseWithin, 3*c.ScrubEvery)
 	setDefault(&c.RewriteEvery, c.EraseWithin/3)
 
-	setDefault(&c.RemoveDeadAfter, DefaultRemoveDeadAfter)
 	setDefault(&c.CompareEvery, DefaultCompareEvery)
 	setDefault(&c.QuorumWait, notary.QuorumWait)
 	setDefault(&c.MaxUnsealed, DefaultMaxUnsealed)

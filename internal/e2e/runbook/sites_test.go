@@ -20,7 +20,7 @@ func procedureSites(t *testing.T) {
 	founding := d.section("Founding a registry").with("n1 n2 n3", strings.Join(all, " "))
 	founding.next("dcann cluster init")
 	founding.all()
-	if out := d.mustRun(dcannOn("n5", "config check --show")); !regexp.MustCompile(`remove-dead-after +file +never`).MatchString(out) {
+	if out := d.mustRun(dcannOn("n5", "config check --show")); !regexp.MustCompile(`remove-dead-after +default +never`).MatchString(out) {
 		t.Fatalf("a long outage would cost a site its votes:\n%s", out)
 	}
 

@@ -81,7 +81,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	program.AllowNever(f, "-1s", "remove-dead-after")
 	program.AllowNever(f, "-1", "requests-per-second", "creations-per-hour")
 	program.AllowNever(f, "0s", "shutdown-delay")
-	program.ZeroMeansDefault(f, "remove-dead-after", "election-timeout", "zone-refresh", "recovery-window", "min-free", "log-bytes",
+	program.ZeroMeansDefault(f, "election-timeout", "zone-refresh", "recovery-window", "min-free", "log-bytes",
 		"erase-within", "scrub-every", "shutdown-grace", "cache-bytes", "requests-per-second", "creations-per-hour")
 }
 

@@ -5,29 +5,22 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestInitWarnsOfAutomaticRemovalAboveThreeVoters(t *testing.T) {
+func TestNoVoterIsRemovedUnasked(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		p := newPerson(t, "http://127.0.0.1:1", "a", "b", "c")
-		const warning = "set remove-dead-after: never"
-		for _, step := range []struct{ line, want string }{
-			{"cluster init --dir ./A --country xa" + nodeFlagsFor("--node", "123"), "!" + warning},
-			{"cluster init --dir ./A" + nodeFlagsFor("--add-replica", "4"), "!" + warning},
-			{"cluster init --dir ./A" + nodeFlagsFor("--add", "5"), warning},
-			{"cluster init --dir ./B --country xa" + nodeFlagsFor("--node", "12345"), warning},
-			{"cluster init --dir ./C --country xa --set remove-dead-after=never" + nodeFlagsFor("--node", "1234"), "!" + warning},
-			{"cluster init --dir ./C" + nodeFlagsFor("--add", "5"), "!" + warning},
-			{"config check --show ./C/n5/node.yaml", " never\n"},
-			{"country init --dir ./D --country xa --domain xa.example --operator o --contact c " +
-				"--member a=./a --member b=./b --member c=./c" + nodeFlagsFor("--node", "12345"), warning},
-		} {
-			p.resultOf("%s", step.line).expect(program.ExitOK, step.want)
+		p := newPerson(t, "http://127.0.0.1:1")
+		p.runLine("cluster init --dir ./B --country xa %s", nodeFlagsFor("--node", "12345"))
+		c, err := nodeconfig.ReadConfig(p.file("B/n1/node.yaml"))
+		if err != nil || c.RemoveDeadAfter > 0 {
+			t.Errorf("remove-dead-after is %v, %v: expected never", c.RemoveDeadAfter, err)
 		}
+		p.resultOf("config check --show ./B/n1/node.yaml").expect(program.ExitOK, " never\n")
 
 		settings := rogue.Must(os.ReadFile(p.file("B/n1/node.yaml")))
-		p.writeFile("B/n1/node.yaml", string(settings)+"remove-dead-after: never\n")
+		p.writeFile("B/n1/node.yaml", string(settings)+"remove-dead-after: 1h\n")
 		p.resultOf("cluster init --dir ./B %s", nodeFlagsFor("--add", "6")).expect(program.ExitOK, "copy that line")
 	})
 }

@@ -57,7 +57,7 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		for setting, want := range map[string]string{
-			"remove-dead-after: 0":     "means its default: 10m. To switch it off, write never",
+			"remove-dead-after: 0":     "",
 			"requests-per-second: 0":   "means its default: 1000. To switch",
 			"min-free: 0":              "means its default: 256MiB",
 			"min-free: 512B":           "",
@@ -77,7 +77,7 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 		}
 
 		// These commands end after the warning, because they lack other flags.
-		for _, line := range []string{"serve --remove-dead-after 0", "serve --min-free 0"} {
+		for _, line := range []string{"serve --requests-per-second 0", "serve --min-free 0"} {
 			if _, _, said := p.run(t.Context(), strings.Fields(line)...); strings.Count(said, "WARNING") != 1 {
 				t.Errorf("dcann %s: %q: expected one warning", line, said)
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -37,7 +38,7 @@ const (
 // that have been silent for RemoveDeadAfter (DESIGN 9).
 type Autopilot struct {
 	Settings
-	RemoveDeadAfter time.Duration // negative: never
+	RemoveDeadAfter time.Duration // 0 or negative: never
 	Logger          hclog.Logger
 
 	Life             *lifecycle.Lifetime
@@ -87,6 +88,8 @@ func (a *Autopilot) start(ctx context.Context) *autopilot.Autopilot {
 type delegate struct {
 	autopilot.StablePromoter
 	node *Autopilot
+
+	removing atomic.Bool // a dead member's removal is under way
 
 	mu           sync.Mutex
 	runningSince time.Time // since when this leader has run without a long process pause
@@ -171,12 +174,23 @@ func (d *delegate) lastResume(now time.Time) time.Time {
 	return d.runningSince
 }
 
-// RemoveFailedServer implements autopilot.ApplicationIntegration.
+// RemoveFailedServer implements autopilot.ApplicationIntegration, which must not block. raft-autopilot calls it again in each
+// round while the member remains, so a failure needs no retry here.
 func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
-	what := fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster",
-		server.Name, d.node.RemoveDeadAfter)
-	d.node.Event(event.DeadMemberRemoved, what, "member", server.Name)
-	d.node.Raft.RemoveServer(server.ID, anyConfigIndex, d.node.ProposeTimeout)
+	if !d.removing.CompareAndSwap(false, true) {
+		return
+	}
+
+	d.node.Life.Go(func() {
+		defer d.removing.Store(false)
+
+		removal := d.node.Raft.RemoveServer(server.ID, anyConfigIndex, d.node.ProposeTimeout)
+		if d.node.Life.Await(context.Background(), removal) != nil {
+			return
+		}
+		what := fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster", server.Name, d.node.RemoveDeadAfter)
+		d.node.Event(event.DeadMemberRemoved, what, "member", server.Name)
+	})
 }
 
 // FilterFailedServerRemovals implements autopilot.Promoter. It removes only dead voters, because they count for the quorum. A

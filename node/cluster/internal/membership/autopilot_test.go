@@ -1,13 +1,17 @@
 package membership
 
 import (
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 	autopilot "github.com/hashicorp/raft-autopilot"
 
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // The time for which the leader itself was paused does not count as silence of the followers. Otherwise it would remove
@@ -36,4 +40,34 @@ func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 			t.Errorf("%s: n3 is %s, want %s", name, got, tt.want)
 		}
 	}
+}
+
+// slowRemovals answers each removal with the next value of outcomes.
+type slowRemovals struct {
+	AutopilotRaft
+	raft.IndexFuture
+	outcomes chan error
+}
+
+func (r slowRemovals) RemoveServer(raft.ServerID, uint64, time.Duration) raft.IndexFuture { return r }
+func (r slowRemovals) Error() error                                                       { return <-r.outcomes }
+
+func TestDeadMemberIsReportedOnlyAfterItsRemoval(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		removals := slowRemovals{outcomes: make(chan error)}
+		var reported atomic.Int32
+		d := &delegate{node: &Autopilot{Raft: removals, Life: lifecycle.New()}}
+		d.node.Event = func(event.Kind, string, ...any) { reported.Add(1) }
+
+		for want, outcome := range []error{raft.ErrLeadershipLost, nil} {
+			d.RemoveFailedServer(&autopilot.Server{ID: "n3"})
+			d.RemoveFailedServer(&autopilot.Server{ID: "n3"}) // the next round starts no second removal
+			removals.outcomes <- outcome
+			synctest.Wait()
+			if got := int(reported.Load()); got != want {
+				t.Errorf("after the outcome %v: %d removals were reported, want %d", outcome, got, want)
+			}
+		}
+	})
 }

@@ -29,10 +29,10 @@ differs or does not respond.
 
 --full also detects disk corruption. Every node reads its Raft log and all its rows, and compares
 the rows with the hash, which takes as long as reading the disk. The queried node then verifies the
-signatures of all changed records as a client would, using at most half a core. A warning
-("histories" in JSON) gives the number of unverifiable records and the time of the first bad entry,
-but does not affect the exit code. Records that remain after an explicit --timeout are reported as
-unchecked.
+signatures of all changed records as a client would, using at most half a core. If a record is
+unverifiable, the exit code is 1, and the error gives the time of the first bad entry ("histories"
+in JSON). Records that cannot be checked yet, or remain after an explicit --timeout, are reported as
+unchecked, and do not affect the exit code.
 
 --without NAME only checks whether that node can be stopped now. Run it before each stop in a
 rolling upgrade, once the previous node has restarted. The other voters must form a healthy
@@ -84,7 +84,9 @@ func runCheck(ctx context.Context, op *admin, full bool) error {
 
 	if full && refused == nil {
 		r.Histories = op.verifyHistories(ctx, r.CheckReport, began)
-		warnOfHistories(op.app, r.Histories)
+		if r.Histories.Incomplete != "" {
+			op.app.Say("WARNING: not all histories were checked: %s", r.Histories.Incomplete)
+		}
 	}
 
 	err := op.app.Show(r, func(w io.Writer) {
@@ -99,7 +101,7 @@ func runCheck(ctx context.Context, op *admin, full bool) error {
 	if err := errors.Join(refused, err); err != nil {
 		return err
 	}
-	return unequal(r.CheckReport)
+	return errors.Join(unequal(r.CheckReport), unverifiable(r.Histories))
 }
 
 // checked is the result of dcann cluster check.

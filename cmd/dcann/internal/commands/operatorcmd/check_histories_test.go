@@ -1,6 +1,7 @@
 package operatorcmd
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -31,32 +32,37 @@ func (n scriptedNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func TestHistoriesDoNotFailFullCheck(t *testing.T) {
-	older := scriptedNode{wire.PathClock: `{}`, wire.PathCheck: `{}`}
-	current := scriptedNode{
-		wire.PathClock:       `{}`,
-		wire.PathCheck:       `{}`,
+func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
+	bad := scriptedNode{
 		"/histories?after=":  `{"verified":5,"unverifiable":1,"firstBadEntry":"2026-07-02T00:00:00.000Z","next":"a"}`,
 		"/histories?after=a": `{"verified":2,"unverifiable":1,"firstBadEntry":"2026-07-01T00:00:00.000Z"}`,
+	}
+	good := scriptedNode{
+		"/histories?after=":  `{"verified":5,"next":"a"}`,
+		"/histories?after=a": `{"verified":2,"unchecked":1}`,
 	}
 
 	for _, c := range []struct {
 		node    scriptedNode
 		timeout time.Duration
+		fails   bool
 		want    []string
 	}{
-		{current, 0, []string{"WARNING: unverifiable records: 2", "logged at 2026-07-01", "7 verified"}},
-		{current, 7 * time.Second, []string{"--timeout has passed", "5 verified", "all others are unchecked"}},
-		{older, 0, []string{"upgrade the node"}},
+		{bad, 0, true, []string{"unverifiable records: 2", "logged at 2026-07-01", "7 verified"}},
+		{bad, 7 * time.Second, true, []string{"--timeout has passed", "unverifiable records: 1"}},
+		{good, 0, false, []string{"7 verified", "1 unchecked"}},
+		{good, 7 * time.Second, false, []string{"--timeout has passed", "5 verified", "all others are unchecked"}},
 	} {
+		c.node[wire.PathClock] = `{}`
+		c.node[wire.PathCheck] = `{}`
 		synctest.Test(t, func(t *testing.T) {
 			var output strings.Builder
 			session := &program.Session{Stdout: &output, Stderr: &output, Now: time.Now}
 			op := &admin{app: session, http: http.Client{Transport: c.node, Timeout: c.timeout}}
 			err := runCheck(t.Context(), op, true)
 			for _, want := range c.want {
-				if err != nil || !strings.Contains(output.String(), want) {
-					t.Errorf("got %v and %q, want success and %q", err, &output, want)
+				if (err != nil) != c.fails || !strings.Contains(fmt.Sprint(&output, err), want) {
+					t.Errorf("got %v and %q, want an error: %t, and %q", err, &output, c.fails, want)
 				}
 			}
 		})

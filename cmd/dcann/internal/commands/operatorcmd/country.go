@@ -29,8 +29,6 @@ const (
 	backupKey    = "backup-key.txt"
 )
 
-const secondFounding = "servers that are rebuilt after the loss of all data would bootstrap a second registry, and fork its log"
-
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
 func NewCountryCommand(s *program.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
@@ -67,8 +65,8 @@ a node, an auditor and a resolver, and the zone directs clients to https://NAME.
 server also serves the zone, witness, vault and wallet subdomains. Nodes reach each other at ADDRESS
 (default NAME.DOMAIN:7500), and Caddy reaches its node at HTTP (default 127.0.0.1:7400).
 
-Pass --manual-founding, and run dcann cluster found once, when all nodes are up. Otherwise the nodes
-bootstrap automatically, and rebuilt servers would bootstrap again and sign a second log.
+In a real country, run dcann cluster found once, when all nodes are up. The nodes do not bootstrap
+automatically, because rebuilt servers would bootstrap again and sign a second log.
 
 Board decisions need a majority. A proof needs a majority of the auditors, or one auditor if there
 are fewer than three servers. Once there is a second country, it also needs one witness.
@@ -77,7 +75,7 @@ Without --node, you get a single trial server. Its settings are in DIR/n1 and DI
 and auditor are at registry.DOMAIN and auditor.DOMAIN. A test country such as xa creates a test
 zone. The command works offline.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
-      --node n1 --node n2 --node n3 --manual-founding \
+      --node n1 --node n2 --node n3 \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error { return i.run(s) },
@@ -92,7 +90,7 @@ zone. The command works offline.`,
 	f.StringArrayVar(&i.members, "member", nil, "a board member, `NAME=KEY`, with the key from dcann zone key; at least three")
 	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; can be repeated")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
-	f.BoolVar(&i.manualFounding, "manual-founding", false, "make empty nodes wait for dcann cluster found, or for a restore")
+	f.BoolVar(&i.manualFounding, "manual-founding", false, "make empty nodes wait for dcann cluster found, or for a restore (default: true for a real country)")
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }
@@ -120,14 +118,13 @@ func (i *countryInit) run(s *program.Session) error {
 	if len(i.servers) < 3 {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
-	if !i.manualFounding {
-		s.Say("WARNING: without --manual-founding, %s", secondFounding)
+	if !s.Command.Flags().Changed("manual-founding") {
+		i.manualFounding = !code.UserAssigned()
 	}
 
 	plan := nodesOf(i.servers)
 	warnOfLoopback(s, plan)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
-	d.more = map[string][]byte{}
 	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
 	err = d.found(s, string(code), "", i.checkpointKey, func(p *registry.Policy) error {
 		entry.Accreditation = p.Accreditation
@@ -162,13 +159,15 @@ func (i *countryInit) run(s *program.Session) error {
 	if err := d.write(plan, s.Now()); err != nil {
 		return err
 	}
-	d.warnOfRemoval(s, len(plan))
 
 	proposal := filepath.Join(i.dir, proposalFile)
 	return s.Show(map[string]any{"dir": dir, "country": code, "proposal": proposal}, func(w io.Writer) {
 		fmt.Fprintf(w, "Wrote the files for country %s to %s.\n%d of the %d members must sign: dcann zone sign --key KEY %s\n",
 			code, i.dir, p.Board.Threshold, len(p.Board.Members), proposal)
 		fmt.Fprintf(w, "Then: dcann country pack --dir %s\n", i.dir)
+		if d.waitsForFounding() {
+			fmt.Fprintln(w, "Once all nodes run, on one of their servers: dcann cluster found --config /etc/dcann/node.yaml")
+		}
 	})
 }
 

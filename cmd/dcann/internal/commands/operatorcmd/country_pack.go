@@ -158,10 +158,11 @@ func packServer(s *program.Session, dir string, server countryServer) ([]byte, e
 	return archive.Bytes(), err
 }
 
-// warnOfAutomaticFounding names a node's settings that lack manual-founding, as those of earlier releases do.
+// warnOfAutomaticFounding names the settings of a real country's node if they lack manual-founding.
 func warnOfAutomaticFounding(s *program.Session, path string) {
-	if c, err := nodeconfig.ReadConfig(path); err == nil && !c.ManualFounding {
-		s.Say("WARNING: %s lacks the line \"manual-founding: true\", so %s", path, secondFounding)
+	if c, err := nodeconfig.ReadConfig(path); err == nil && !c.ManualFounding && !c.Country.UserAssigned() {
+		s.Say("WARNING: %s lacks the line \"manual-founding: true\", so servers that are rebuilt after the loss of all data "+
+			"would bootstrap a second registry, and fork its log", path)
 	}
 }
 

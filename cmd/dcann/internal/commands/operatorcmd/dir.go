@@ -43,7 +43,8 @@ type clusterDir struct {
 }
 
 func newClusterDir(l layout) clusterDir {
-	return clusterDir{layout: l, extras: extras{settings: map[string]string{}, files: map[string][]byte{}}}
+	return clusterDir{layout: l, extras: extras{settings: map[string]string{}, files: map[string][]byte{}},
+		more: map[string][]byte{}}
 }
 
 // logKey returns the key of the registry's first log, as trust files write it.
@@ -81,8 +82,13 @@ func (d clusterDir) secrets() string {
 	if d.accreditation != nil {
 		names = node.AccreditationFile + " and " + names
 	}
+	if d.more[backupKey] != nil {
+		names = backupKey + ", " + names
+	}
 	return names
 }
+
+func (d clusterDir) waitsForFounding() bool { return d.extras.settings["manual-founding"] == "true" }
 
 // write creates the whole directory, or nothing.
 func (d clusterDir) write(plan []plannedNode, now time.Time) error {
@@ -332,13 +338,9 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 	}
 
 	_, hasRemoval := d.extras.settings["remove-dead-after"]
-	edited := slices.IndexFunc(voters, func(m member) bool { return m.config.RemoveDeadAfter != 0 })
-	switch added := len(founders(more)); {
-	case added == 0 || hasRemoval:
-	case edited >= 0:
+	edited := slices.IndexFunc(voters, func(m member) bool { return m.config.RemoveDeadAfter > 0 })
+	if len(founders(more)) > 0 && !hasRemoval && edited >= 0 {
 		a.Say("WARNING: %s sets remove-dead-after, but the new node does not: copy that line to its node.yaml", voters[edited].file)
-	default:
-		d.warnOfRemoval(a, max(len(d.Founders), len(voters))+added)
 	}
 	return showPlan(a, d, more, voters[0].file)
 }

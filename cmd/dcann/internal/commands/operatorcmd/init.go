@@ -25,8 +25,13 @@ const clusterInitLong = `Generates the configuration, certificates and keys for 
   DIR/trust.txt          the log's public key; publish it
   DIR/accreditation.pem  signs policies and accredits organisations
   DIR/ca-key.pem         issues certificates for new nodes
+  DIR/backup-key.txt     decrypts the backups; only for a real country
 
-Keep the last two off the nodes, where only the operator can read them.
+Keep the last three off the nodes, where only the operator can read them.
+
+A real country needs --log-host. Its nodes wait for dcann cluster found (manual-founding), and
+encrypt their backups. To use your own backup key, as you must with --policy, give --set
+backup-recipients=age1….
 
 Give each node as NAME=ADDRESS,HTTP: its permanent name, its HOST:PORT for other nodes, and its
 public HOST:PORT. Nodes on different hosts can all use 0.0.0.0:443 for HTTP. If ADDRESS has a DNS
@@ -113,7 +118,7 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "add a read replica to an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new) to use, instead of generating a policy and an accreditation key")
 	f.StringVar(&i.logHost, "log-host", node.TrialLogHost,
-		"the operator's host name, which starts the log's name; without it, only a test country signs its log")
+		"the operator's host name, which starts the log's name; required for a real country")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	i.parts.add(f)
 	i.extra.add(f)
@@ -160,25 +165,42 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plan
 		return err
 	}
 
-	if !d.Country.UserAssigned() && !f.Changed("log-host") {
-		if i.checkpointKey != "" {
-			return program.Usagef("--checkpoint-key needs --log-host: give your host name, such as registry.example")
-		}
-
-		// Clients pin the log's name for good, so a real registry must not sign under the default.
-		d.LogHost = ""
-		a.Say("warning: without --log-host, the registry of country %s signs no checkpoints and cannot prove its answers. "+
-			"Give --log-host your host name, such as registry.example, or set checkpoint-key and log-host on all voters later", d.Country)
+	isReal := !d.Country.UserAssigned()
+	if isReal && !f.Changed("log-host") { // clients pin the log's name for good, so it must not be the default
+		return program.Usagef("country %s needs --log-host, under which the registry signs its log: give a host name that you "+
+			"will keep, such as registry.example", d.Country)
 	}
 
 	if err := i.extra.read(&d); err != nil {
 		return err
 	}
+	if isReal {
+		if err := i.addProductionDefaults(&d); err != nil {
+			return err
+		}
+	}
 	if err := d.write(plan, a.Now()); err != nil {
 		return err
 	}
-	d.warnOfRemoval(a, len(d.Founders))
 	return showPlan(a, d, plan, d.path(d.Founders[0].Name, nodeFile))
+}
+
+// addProductionDefaults adds the settings that a real country needs, unless --set has given them.
+func (i *clusterInit) addProductionDefaults(d *clusterDir) (err error) {
+	settings := d.extras.settings
+	if _, set := settings["manual-founding"]; !set {
+		settings["manual-founding"] = "true"
+	}
+
+	if _, set := settings["backup-recipients"]; set {
+		return nil
+	}
+	if i.policyFile != "" { // the registry may exist already, and a second key would be in no safe
+		return program.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
+			"which age-keygen -y backup-key.txt prints")
+	}
+	settings["backup-recipients"], err = addBackupKey(d)
+	return err
 }
 
 func parsePlan(nodes, replicas []string) ([]plannedNode, error) {
@@ -328,10 +350,17 @@ func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string
 	return a.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "Wrote the configuration and keys for country %s to %s. Nodes: %s.\nStart the nodes in any order, and use the same commands to restart them:\n\n%s",
 			d.Country, d.Dir, strings.Join(names, ", "), &starts)
+		if d.waitsForFounding() && d.founder(plan[0].Name) {
+			fmt.Fprintf(w, "\nIf the registry is new, bootstrap it once all voters run. Otherwise run dcann restore before you start them:\n\n"+
+				"  dcann cluster found --config %s\n", asked)
+		}
 		if joins.Len() > 0 {
 			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)
 		}
 		fmt.Fprintf(w, "\nThen look: dcann cluster status --config %s\n", asked)
 		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.secrets())
+		if d.more[backupKey] != nil {
+			fmt.Fprintf(w, "Keep copies of %s in two safes: if you lose it, you lose the backups.\n", filepath.Join(d.Dir, backupKey))
+		}
 	})
 }

@@ -124,12 +124,3 @@ func (n plannedNode) place(address string) string {
 	}
 	return address
 }
-
-// warnOfRemoval warns if the leader would remove the voters of a site that is down. It never goes below three voters.
-func (d clusterDir) warnOfRemoval(a *program.Session, voters int) {
-	if _, set := d.extras.settings["remove-dead-after"]; set || voters <= 3 {
-		return
-	}
-	a.Say("WARNING: with %d voters, a voter that is down for ten minutes is removed, and does not rejoin by itself. "+
-		"If the voters span several sites, set remove-dead-after: never in each node.yaml", voters)
-}

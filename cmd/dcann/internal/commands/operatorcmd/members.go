@@ -103,8 +103,8 @@ func newClusterRemoveCommand(a *program.Session) *cobra.Command {
 		Long: `Removes a running or lost member from the cluster. Quorum is then counted among the remaining
 voters. You can stop the node before or after. To add it back, start it and run dcann cluster join.
 
-You do not need to remove a node for a short outage. A voter that stays down is removed
-automatically after --remove-dead-after (see dcann serve), provided that three voters remain.`,
+You do not need to remove a node for a short outage. Remove a voter that will not return, because
+it counts towards the quorum until you do.`,
 		Example: `  dcann cluster remove --config D/n1/node.yaml n3`,
 		Args:    cli.Exactly("NAME"),
 		RunE: func(c *cobra.Command, args []string) error {
