@@ -246,7 +246,7 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		n.log.Warn("the backup will displace no older one", "error", err)
 	}
-	n.lastBackup.Announce(w.Header(), timeline)
+	timeline.Announce(w.Header())
 
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(snapshot.Size(), 10))

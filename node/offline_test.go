@@ -21,7 +21,7 @@ func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
 		seen = s
 		return refusal
 	}
-	if _, err := RecoverWith(t.Context(), n.config, RecoverOptions{Force: true, Check: refuse}); !errors.Is(err, refusal) {
+	if _, err := Recover(t.Context(), n.config, RecoverOptions{Force: true, Check: refuse}); !errors.Is(err, refusal) {
 		t.Fatalf("got %v, want the error of the check", err)
 	}
 	if seen.Index < status.LogLast || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Incarnations) != 1 {
@@ -29,7 +29,7 @@ func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
 			seen, status.LogLast, status.Term)
 	}
 
-	done, err := RecoverWith(t.Context(), n.config, RecoverOptions{})
+	done, err := Recover(t.Context(), n.config, RecoverOptions{})
 	if err != nil || done.Last != seen.Index {
 		t.Errorf("after the refusal, the log ends at %d (%v), want %d", done.Last, err, seen.Index)
 	}

@@ -103,7 +103,7 @@ func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
 	for _, member := range o.Nodes {
 		p, known := profiles[member.Name]
 		if !known && member.Healthy {
-			o.Notes = append(o.Notes, member.Name+": its settings are not checked: it runs an older release, or did not answer")
+			o.Notes = append(o.Notes, member.Name+": its settings are not checked: it did not answer")
 		}
 
 		if p.Certificate != nil {

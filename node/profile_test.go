@@ -57,7 +57,7 @@ func TestProfileDifferences(t *testing.T) {
 
 	warnings := []string{"the setting log-host differs between voters: a.example on n1; not set on n2"}
 	notes := []string{
-		"old: its settings are not checked: it runs an older release, or did not answer",
+		"old: its settings are not checked: it did not answer",
 		"the setting election-timeout differs between voters: 1s on n2; 500ms on n1",
 	}
 	if !slices.Equal(o.Warnings, warnings) || !slices.Equal(o.Notes, notes) {

@@ -66,9 +66,6 @@ func ReplayPast(country Country, p Policy) *Replay {
 	return r
 }
 
-// SetHome says where records live, for everything that comes later.
-func (r *Replay) SetHome(h Home) { r.home = h }
-
 // SetPolicy puts p in force for everything that comes later.
 func (r *Replay) SetPolicy(p *Policy) {
 	if r.past {

@@ -263,7 +263,7 @@ func (a *Acceptance) Verify(provider *Record) error {
 // It does while its key is listed. If the key is retired, only older statements stand. The error is that of
 // Verify.
 //
-// Deprecated: Use [Keyring.Counts], which also knows the keys that were retired and dropped.
+// This is the rule below cluster version 7. From then on it is [Keyring.Counts], which also knows dropped keys.
 func (a *Acceptance) Stands(provider *Record, logged Millis) (bool, error) {
 	if err := a.Verify(provider); err != nil {
 		return false, err

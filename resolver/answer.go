@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/dcann/dcann/registry"
@@ -181,7 +180,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 		result.Own = 0 // it equals counts
 	}
 
-	text, err := json.Marshal(&result, jsontext.PreserveRawStrings(true))
+	text, err := json.Marshal(&result, storedJSON)
 	if err != nil {
 		return nil
 	}
@@ -211,7 +210,7 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 
 	_, decoder := coders()
 	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
-	if err != nil || json.Unmarshal(text, a) != nil || a.Format > answerFormat {
+	if err != nil || json.Unmarshal(text, a, storedJSON) != nil || a.Format > answerFormat {
 		return nil
 	}
 

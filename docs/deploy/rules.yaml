@@ -35,10 +35,8 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left."
           runbook: runbook.md#a-full-disk
       - alert: DcannCertificateExpires
-        # A server warns for the last 14 days, or the last quarter of a shorter life. Releases before 0.17.0 export only the expiry.
-        expr: >-
-          dcann_certificate_warning == 1
-          or (dcann_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless dcann_certificate_warning)
+        # A server warns for the last 14 days, or the last quarter of a shorter life.
+        expr: dcann_certificate_warning == 1
         labels: {severity: page}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} or its chain expires soon, or is not valid."

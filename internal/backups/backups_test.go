@@ -49,7 +49,7 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 	return func() ([]age.Recipient, error) { return []age.Recipient{identity.Recipient()}, nil }
 }
 
-var ownTimeline = lastbackup.NewTimeline("own", time.Time{})
+var ownTimeline = lastbackup.NewTimeline("own")
 
 // sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
 func sourceOf(content []byte, condition Condition, failure error) Source {

@@ -21,7 +21,7 @@ type ChangeSource struct {
 	// Open requests the changes that follow a range. The error's kind is NotFound if the node no longer has them.
 	Open func(previous Range) (ChangeStream, error)
 
-	// Manifest returns what Full.Record has recorded, or nil for a node of an earlier release.
+	// Manifest returns what Full.Record has recorded.
 	Manifest func() (lastbackup.Sizes, error)
 }
 

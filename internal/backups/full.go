@@ -17,7 +17,7 @@ import (
 
 // This file makes a full backup.
 
-var errUnknownSeries = errors.New("the server did not say whose backup this is: if it still runs an earlier release, restart it")
+var errUnknownSeries = errors.New("the server did not say whose backup this is: see its log")
 
 // copyBackup writes a backup to its destination, and returns its size there.
 func (j job) copyBackup(destination io.Writer, stream Stream) (Result, int64, error) {
@@ -241,7 +241,7 @@ func (j job) announce(result Result) {
 	}
 
 	if err := j.source.Report(); err != nil {
-		j.Say("the backup is stored, but the server's metric %s may not show it (older releases have none): %v",
+		j.Say("the backup is stored, but the server's metric %s may not show it: %v",
 			lastbackup.Metric, err)
 	}
 }

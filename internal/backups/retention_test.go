@@ -33,7 +33,7 @@ func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
-	record.Announce(header, m.timeline)
+	m.timeline.Announce(header)
 	from := sourceWith(Result{Series: "a", Timeline: lastbackup.TimelineOf(header), Condition: condition}, func(w io.Writer) error {
 		fmt.Fprint(w, "rows")
 		return meanwhile()
@@ -73,7 +73,7 @@ type retentionSimulation struct {
 }
 
 func (n *retentionSimulation) newTimeline(m *machine) {
-	m.timeline = lastbackup.NewTimeline(fmt.Sprint(n.random.Uint64()), m.now())
+	m.timeline = lastbackup.NewTimeline(fmt.Sprint(n.random.Uint64()))
 }
 
 // injectAccident may give a machine a random accident, or a wrong clock.
@@ -185,56 +185,15 @@ func simulateRetention(t *testing.T, seed int) {
 	}
 }
 
-// Backups of earlier releases have no timeline in their names. They are pruned only if the server's record of its last
-// backup shows that they are its own.
-func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
-	// All numbers are days of January 1999. Each backup took an hour.
-	date := func(n int) time.Time { return time.Date(1999, 1, n, 0, 0, 0, 0, time.UTC) }
-	for name, test := range map[string]struct {
-		before, after   string // the legacy backups in the directory
-		began, recorded int    // when the timeline began, and the recorded last backup (0: none)
-		restored        bool   // after its first backup with a timeline
-	}{
-		"own":                       {before: "1.empty 2 3.damaged 4", recorded: 4},
-		"nothing recorded":          {before: "1 2", after: "1 2"},
-		"recorded elsewhere":        {before: "1 2", recorded: 3, after: "1 2"},
-		"a copy of an older disk":   {before: "1 2 3 4", recorded: 2, after: "3 4"},
-		"founded again":             {before: "1 2 3 4", began: 3, recorded: 4, after: "1 2"},
-		"emptied":                   {before: "1 2.empty 3.empty 4", recorded: 4, after: "1 2.empty"},
-		"restored with the upgrade": {before: "1 2", began: 3, recorded: 2, after: "1 2"},
-		"restored later":            {before: "1 2", recorded: 2, restored: true, after: "1 2"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: lastbackup.NewTimeline("first", date(test.began))}
-			pathOf := func(file string) string {
-				return filepath.Join(m.dir, "a-1999010"+file[:1]+"T000000Z"+file[1:]+".backup")
-			}
+// A backup without a timeline in its name may be another store's, so only the operator deletes it.
+func TestBackupWithoutTimelineStaysWithWarning(t *testing.T) {
+	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
+	old := filepath.Join(m.dir, "a-19990101T000000Z.backup")
+	check(t, os.WriteFile(old, nil, 0o600))
 
-			for file := range strings.FieldsSeq(test.before) {
-				check(t, os.WriteFile(pathOf(file), nil, 0o600))
-				check(t, os.Chtimes(pathOf(file), time.Time{}, date(int(file[0]-'0')).Add(time.Hour)))
-			}
-
-			if test.recorded != 0 {
-				check(t, lastbackup.Open(m.data).Set(date(test.recorded).Add(time.Hour)))
-			}
-
-			m.mustBackUp(3)
-			if test.restored {
-				m.timeline = lastbackup.NewTimeline("second", time.Time{})
-			}
-			var messages string
-			for range 4 {
-				messages = m.mustBackUp(3)
-			}
-
-			for file := range strings.FieldsSeq(test.before) {
-				stays := slices.Contains(strings.Fields(test.after), file)
-				if named := strings.Contains(messages, pathOf(file)); exists(pathOf(file)) != stays || named != stays {
-					t.Errorf("day %s exists: %t, has a warning: %t: expected %t", file, exists(pathOf(file)), named, stays)
-				}
-			}
-		})
+	m.mustBackUp(1)
+	if messages := m.mustBackUp(1); !exists(old) || !strings.Contains(messages, old) {
+		t.Errorf("the backup exists: %t, and the command says %q: expected the file, and its name", exists(old), messages)
 	}
 }
 
@@ -243,7 +202,7 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	m.mustBackUp(1)
 
-	m.timeline = lastbackup.NewTimeline("emptied", time.Time{})
+	m.timeline = lastbackup.NewTimeline("emptied")
 	_, messages, err := m.backUp(1, Empty, func() error { return nil })
 	check(t, err)
 	if strings.Contains(messages, "rm --") || !strings.Contains(messages, "restore the newest good one") {
@@ -260,7 +219,7 @@ func TestBackupOfUnknownTimelinePrunesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)
 	messages := m.mustBackUp(1)
-	if files, _ := os.ReadDir(m.dir); len(files) != 2 || !strings.Contains(messages, "restart it") {
+	if files, _ := os.ReadDir(m.dir); len(files) != 2 || !strings.Contains(messages, "--keep has removed nothing") {
 		t.Errorf("it leaves %v, and says %q: expected both backups and a warning", files, messages)
 	}
 }

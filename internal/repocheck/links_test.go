@@ -89,21 +89,3 @@ func parseDocument(text string) (d document) {
 func anchorOf(title string) string {
 	return strings.ReplaceAll(notAnchors.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
 }
-
-// TestReleasedFormatAnchorsRemain checks that registry/FORMAT.md keeps the anchors of the applications' sections that
-// released pages link to.
-func TestReleasedFormatAnchorsRemain(t *testing.T) {
-	t.Parallel()
-	released := []string{
-		"a-passport-without-a-sheet", "assertion", "attestation", "comparison", "files", "grants", "identity-links",
-		"keys-from-a-passkey", "moving-a-strand", "news-and-notices", "offers", "questions",
-		"reading-with-any-oauth-client", "receipt", "shapes", "sign-in", "whose-answer-it-is",
-	}
-
-	text := e2e.ReadFile(t, "registry/FORMAT.md")
-	for _, anchor := range released {
-		if !strings.Contains(text, `<a id="`+anchor+`"></a>[`) {
-			t.Errorf("registry/FORMAT.md has no anchor %q in front of a link to its section", anchor)
-		}
-	}
-}

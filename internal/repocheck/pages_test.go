@@ -82,17 +82,6 @@ func TestIndexListsPages(t *testing.T) {
 	}
 }
 
-// TestSecurityPageKeepsReleasedAnchors checks that released links to the applications' sections still lead to them.
-func TestSecurityPageKeepsReleasedAnchors(t *testing.T) {
-	t.Parallel()
-	page := e2e.ReadFile(t, "docs/reference/security.md")
-	for _, anchor := range []string{"grants", "sign-in", "identity-links", "the-wallets-host"} {
-		if !strings.Contains(page, `<a id="`+anchor+`"></a>[`) {
-			t.Errorf("docs/reference/security.md has no anchor %q in front of a link to its section", anchor)
-		}
-	}
-}
-
 // TestRoutesPageListsEveryPath checks that the table of routes has every path of openapi.yaml.
 func TestRoutesPageListsEveryPath(t *testing.T) {
 	t.Parallel()

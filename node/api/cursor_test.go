@@ -226,7 +226,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	server := httptest.NewServer(s.HTTPServer().Handler)
+	server := httptest.NewServer(HTTPServer(s.echo, s.log).Handler)
 	defer func() {
 		s.Close() // ends the streams, for which server.Close waits
 		server.Close()

@@ -157,7 +157,7 @@ func (f *fixture) serve(change func(*http.Server)) {
 
 	transport.MaxIdleConnsPerHost = 64
 	transport.DisableCompression = true
-	server := f.HTTPServer()
+	server := HTTPServer(f.echo, f.Server.log)
 	if change != nil {
 		change(server)
 	}

@@ -2572,11 +2572,11 @@ components:
         A position in the registry's history, in the form `<incarnation>.<number>`. Pass on a cursor from a response unchanged.
         The incarnation changes when the registry is restored. If you omit the incarnation, the server assumes the current one.
         Use `start` for the beginning of the history.
-      pattern: "^(([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})|start)$"
+      pattern: "^(([1-9][0-9]{0,17}\\.)?(0|[1-9][0-9]{0,17})|start)$"
     Index:
       type: string
       description: An index in the Raft log. It has the same format as a `Cursor`, but is never `start`.
-      pattern: "^([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})$"
+      pattern: "^([1-9][0-9]{0,17}\\.)?(0|[1-9][0-9]{0,17})$"
     Count:
       type: integer
       format: int64
@@ -3326,7 +3326,8 @@ components:
         tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
         accepted: {type: boolean, description: Whether the provider has confirmed that it hosts the strand.}
         endpoint:
-          description: The same as `endpoints`, but a string if there is only one URL. Prefer `endpoints`.
+          description: The same as `endpoints`, but a string if there is only one URL. It will be removed, so read `endpoints`.
+          deprecated: true
           if: {}
           then: {$ref: "#/components/schemas/Endpoints"}
         endpoints:
@@ -3467,7 +3468,8 @@ components:
         tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
         accepted: {type: boolean, description: Whether the provider has confirmed that it hosts the strand.}
         endpoint:
-          description: The same as `endpoints`, but a string if there is only one URL. Prefer `endpoints`.
+          description: The same as `endpoints`, but a string if there is only one URL. It will be removed, so read `endpoints`.
+          deprecated: true
           if: {}
           then: {$ref: "#/components/schemas/Endpoints"}
         endpoints:
@@ -4097,21 +4099,17 @@ components:
           description: The same as the `Accept` header. If both are present, this option takes precedence.
         expandRelativeUrls:
           description: Has no effect, because all IDs in the document are already absolute.
-          oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
+          type: boolean
         versionId: {$ref: "#/components/schemas/OpID", description: Returns the version created by the operation with this ID.}
         versionTime: {$ref: "#/components/schemas/Second", description: Returns the version that was current at this time.}
         noCache:
           description: Set to `true` to bypass the cache.
-          oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
+          type: boolean
         service: {type: string, minLength: 1, description: The ID of the service to dereference.}
         relativeRef: {type: string, description: A relative reference to resolve against the service's endpoint.}
         hint: {type: string, pattern: "^[a-z]{2}$", description: The country where you expect the passport to be.}
         consistency: {type: string, enum: [bounded, linearizable, stale], description: How fresh the data must be.}
-        min_index:
-          description: The `Dcann-Index` that the node must have reached.
-          oneOf:
-            - $ref: "#/components/schemas/Index"
-            - {type: integer, format: int64, minimum: 0, maximum: 999999999999999999, deprecated: true}
+        min_index: {$ref: "#/components/schemas/Index", description: The `Dcann-Index` that the node must have reached.}
       dependentRequired: {relativeRef: [service]}
       not: {required: [versionId, versionTime], properties: {versionId: {}, versionTime: {}}}
     Resolution:

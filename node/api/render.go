@@ -130,13 +130,12 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 	}
 	if v.Withheld != "" { // the reason why the endpoint is not shown
 		dst = appendMember(dst, "withheld", v.Withheld)
-	} else {
-		dst = appendEndpoints(appendName(dst, "endpoint"), s, v.Endpoints)
 	}
 	if who == holder {
 		dst = appendMember(dst, "disclosure", v.Text)
 	}
 	if v.Withheld == "" {
+		dst = appendEndpoints(appendName(dst, "endpoint"), s, v.Endpoints) // for the Go client of 0.19.0
 		dst = appendEndpointArray(appendName(dst, "endpoints"), s, v.Endpoints)
 	}
 	return append(dst, '}')

@@ -193,8 +193,7 @@ func addParameters(options url.Values, query string) error {
 	return nil
 }
 
-// booleans are the options that are true or false, with or without quotes. All others are strings; min_index
-// may also be a number.
+// booleans are the options that are true or false. All others are strings.
 var booleans = []string{"expandRelativeUrls", "noCache"}
 
 // addMembers reads the options in the body of a POST. They have the same names as in a query. An empty body
@@ -215,10 +214,12 @@ func addMembers(options url.Values, body []byte) (err error) {
 			text, _ = jsontext.AppendUnquote(nil, raw) // DecodeJSON has checked it
 		}
 		options.Add(name, string(text))
-		switch {
-		case kind == '"', slices.Contains(booleans, name): // parseOptions checks the text of a boolean
-		case kind == '0' && name == wire.ParamMinIndex: // '0' is jsontext's kind for any number
-		default:
+
+		isBoolean := slices.Contains(booleans, name)
+		if isBoolean && kind != 't' && kind != 'f' {
+			err = invalid("option %.40q: expected true or false, without quotes", name)
+		}
+		if !isBoolean && kind != '"' {
 			err = invalid("option %.40q: expected a string", name)
 		}
 	}

@@ -385,11 +385,11 @@ func TestOptions(t *testing.T) {
 		for body, code := range map[string]wire.ResolutionCode{
 			`{}`:                             "",
 			`{"noCache":true}`:               "",
-			`{"noCache":"true"}`:             "",
+			`{"noCache":"true"}`:             wire.InvalidOptions,
 			`{"accept":"application/did"}`:   "",
-			`{"expandRelativeUrls":"false"}`: "",
-			`{"min_index":1}`:                "",
-			`{"min_index":"01"}`:             "",
+			`{"expandRelativeUrls":"false"}`: wire.InvalidOptions,
+			`{"min_index":1}`:                wire.InvalidOptions,
+			`{"min_index":"01"}`:             wire.InvalidOptions,
 			`{"min_index":"1"}`:              "",
 			`{"versionId":"` + string(holder.head) + `","expandRelativeUrls":false}`: "",
 

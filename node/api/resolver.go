@@ -27,10 +27,7 @@ import (
 type ResolverConfig struct {
 	Resolver *resolver.Resolver
 
-	// Ready returns what /readyz says: why the resolver cannot work, or else a warning, which may be empty.
-	Ready func() (warning string, err error)
-
-	// Health replaces Ready if it is not nil. It keeps the warnings apart, for the JSON form of /readyz.
+	// Health returns what /readyz says: why the resolver cannot work, or else its warnings.
 	Health func() (warnings []string, err error)
 
 	// Role is what the JSON form of /readyz calls the server. Default "resolver".
@@ -113,23 +110,11 @@ type resolverRecords struct {
 func (p *resolverRecords) ready() health {
 	h := health{separator: "; "}
 	h.Role = cmp.Or(p.Role, "resolver")
-	h.warnings, h.err = p.checkHealth()
+	h.warnings, h.err = p.Health()
 	if h.err != nil {
 		h.err = notReady(h.err)
 	}
 	return h
-}
-
-func (p *resolverRecords) checkHealth() (warnings []string, _ error) {
-	if p.Health != nil {
-		return p.Health()
-	}
-
-	warning, err := p.Ready()
-	if warning != "" {
-		warnings = []string{warning}
-	}
-	return warnings, err
 }
 
 // readBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.

@@ -184,15 +184,15 @@ func flipBits(t *testing.T, oneIn int) {
 	}
 }
 
-// A vote is in the record and in its copy, each under a key. No flip in any of them changes it.
+// A vote is in the record. No flip in the record or its key changes it.
 func TestBitFlipChangesNoVote(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 4))
 	rng := rand.New(rand.NewPCG(1, 2))
 	root := int(c.head().root) * c.page // few values are inside the root page
 	page := bytes.TrimRight(c.whole[root:root+c.page], "\x00")
-	if bytes.Count(page, []byte("LastVoteCand")) != 2 {
-		t.Fatal("the vote and its copy are not in the root page")
+	if bytes.Count(page, []byte("LastVoteCand")) != 1 {
+		t.Fatal("the vote is not in the root page")
 	}
 	for i := range page {
 		c.flip(root+i, rng.IntN(8))

@@ -69,9 +69,9 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 	}
 }
 
-// A log of release 2bd6f12 has no checksums. It is accepted as it is, but only once. An operator can go back and
-// forth, and each release finds the term that the other wrote.
-func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
+// A log of release 2bd6f12 has no checksums. It is accepted as it is, but only once. Its operator may have
+// gone back and forth between releases, which leaves a stale record.
+func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "raft.db")
 	type store interface {
@@ -119,6 +119,7 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 	appendAsCurrent(5, 7)
 	expectEntries(7, 3)
 
+	withOldRelease(t, path, func(db *raftboltdb.BoltStore) error { return db.SetUint64([]byte("CurrentTerm"), 7) })
 	appendAsOld(8, 9)
 	expectEntries(9, 3)
 	appendAsCurrent(10, 10)
@@ -134,19 +135,17 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 	})
 }
 
-// A crash in Set leaves a copy that differs from the record. An earlier release must not take it for the vote.
-func TestOpenRepairsLegacyCopyOfVote(t *testing.T) {
+// A tool that opens the file with Bolt can drop the freelist. The separate keys of the legacy layout are then outdated.
+func TestLostFreelistDoesNotRollBackTerm(t *testing.T) {
 	t.Parallel()
-	path := sampleLog(t, 4)
-	key := []byte("LastVoteCand")
+	path := releasedLog(t)
+	withCurrentRelease(t, path, func(db *File) error { return db.SetUint64([]byte("CurrentTerm"), 9) })
+	withOldRelease(t, path, func(*raftboltdb.BoltStore) error { return nil })
 
-	// The record of sampleLog has a vote for n2. Change only the copy, and then open the file once more.
-	withCurrentRelease(t, path, func(db *File) error { return db.store.Set(key, []byte("n3")) })
-	withCurrentRelease(t, path, func(*File) error { return nil })
-	withOldRelease(t, path, func(db *raftboltdb.BoltStore) error {
-		vote, err := db.Get(key)
-		if string(vote) != "n2" {
-			t.Errorf("the vote is for %q, want n2", vote)
+	withCurrentRelease(t, path, func(db *File) error {
+		term, err := db.GetUint64([]byte("CurrentTerm"))
+		if term != 9 {
+			t.Errorf("the term is %d, want 9", term)
 		}
 		return err
 	})
@@ -172,7 +171,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	}
 }
 
-// Open accepts nil and read-only options, and DB returns the underlying Bolt database. The old log is opened read-only
+// Open accepts nil and read-only options. The old log is opened read-only
 // both before and after a writable open has migrated it.
 func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
 	t.Parallel()
@@ -182,9 +181,6 @@ func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
 		must(t, err)
 		if term, err := db.GetUint64([]byte("CurrentTerm")); term != 4 {
 			t.Errorf("options %v: the term is %d, %v, want 4", o, term, err)
-		}
-		if got := db.DB().Path(); got != path {
-			t.Errorf("options %v: DB is of %s, want %s", o, got, path)
 		}
 		must(t, db.Close())
 	}

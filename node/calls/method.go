@@ -10,7 +10,6 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -51,8 +50,8 @@ func CheckMethod(method string) error {
 
 // UnknownMethod is the error for a method that this release does not know.
 func UnknownMethod(method string) error {
-	return fmt.Errorf("another node sent the call %.40q: this release %s it; check whether the nodes run different releases",
-		method, peertext.UnknownMethod)
+	return fmt.Errorf("another node sent the call %.40q: this release does not know it; check whether the nodes run different releases",
+		method)
 }
 
 // MaxCall is the maximum size of a request or reply, in bytes. The largest is a forwarded write that imports a record from

@@ -75,7 +75,7 @@ func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 		runInBubble(t, step.String(), func(t *testing.T) {
 			var machine fakeClock
 			var operator operatorMessages
-			n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
+			n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.onEvent = &machine, operator.add })
 			if !n.canWrite(t, 0) {
 				t.Fatal("a write was refused before the clock was changed")
 			}
@@ -344,7 +344,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		var operator operatorMessages
-		n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
+		n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.onEvent = &machine, operator.add })
 		confirm := func() {
 			t.Helper()
 			if _, err := n.ConfirmClock(); err != nil {

@@ -26,8 +26,6 @@ import (
 // Cluster is this node's part in the Raft cluster of its country. All methods are safe for concurrent use. It does not own the
 // state: close the Cluster first, then the Store.
 type Cluster struct {
-	failure
-
 	cfg           *Config
 	life          *lifecycle.Lifetime
 	participation *lifecycle.Participation
@@ -77,17 +75,13 @@ type Cluster struct {
 	closeErr  error
 }
 
-// failure gives Cluster its methods Done and Err. The released API has both in the method set of Cluster, not only of *Cluster.
-// Declaring them on Cluster with a value receiver would copy the whole struct at each call, so they come from this small one.
-type failure struct{ lifetime *lifecycle.Lifetime }
-
 // Done is closed when the node cannot go on. For example, the state could not apply an entry, the log could not be written, or
 // a snapshot from another node was installed (fsm.ErrReplaced). Err then says why. Close the Cluster at once: it must not go
 // on answering.
-func (f failure) Done() <-chan struct{} { return f.lifetime.Done() }
+func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
 
 // Err returns why Done is closed, and nil while it is open.
-func (f failure) Err() error { return f.lifetime.Err() }
+func (c *Cluster) Err() error { return c.life.Err() }
 
 // Fail closes Done for a reason that the caller found. It does not wait.
 func (c *Cluster) Fail(why error) { c.life.Fail(why) }

@@ -26,7 +26,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		var messages operatorMessages
 		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) {
 			c.CompareEvery = 50 * time.Millisecond
-			c.OnChange = messages.add
+			c.onEvent = messages.add
 		})
 
 		s.applyForeignEntry(leader)
@@ -103,7 +103,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
-		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = time.Hour, messages.add })
+		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery, c.onEvent = time.Hour, messages.add })
 		third := f.followers(leader)[0]
 		s.applyForeignEntry(leader)
 		f.createPassports(leader.cfg.Name, 3)

@@ -196,9 +196,10 @@ type Config struct {
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string
 
-	// OnWait is called with what Open is waiting for. OnChange is called with events in the cluster that an operator
-	// should know of. Both get a sentence for the operator. Either may be nil. Open's logger gets the events too, with fields.
-	OnWait, OnChange func(what string)
+	// OnWait is called with what Open is waiting for, as a sentence for the operator. It may be nil.
+	OnWait func(what string)
+
+	onEvent func(what string) // lets tests see the sentences of the events that are logged
 
 	event event.Reporter // set by Open
 
@@ -249,8 +250,8 @@ func (c Config) withDefaults() Config {
 	if c.OnWait == nil {
 		c.OnWait = func(string) {}
 	}
-	if c.OnChange == nil {
-		c.OnChange = func(string) {}
+	if c.onEvent == nil {
+		c.onEvent = func(string) {}
 	}
 	if c.NetFault == nil {
 		c.NetFault = func() error { return nil }

@@ -108,7 +108,7 @@ func (s *witnessServer) dropRequests() {
 func (ws *witnessGroup) configure(c *Config) {
 	ws.keyModule.configure("", c)
 	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, ws }
-	c.OnChange = ws.messages.add
+	c.onEvent = ws.messages.add
 	c.QuorumWait = time.Hour
 }
 

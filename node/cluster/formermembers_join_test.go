@@ -21,7 +21,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		var refused atomic.Bool
 		f := startCluster(t, 5, func(name string, c *Config) {
 			if name == "n2" {
-				c.OnChange = func(what string) {
+				c.onEvent = func(what string) {
 					if strings.Contains(what, "runs with its data of before") {
 						refused.Store(true)
 					}

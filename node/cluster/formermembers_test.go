@@ -25,7 +25,7 @@ func (s *server) recover() {
 	if err != nil {
 		s.f.t.Fatal(err)
 	}
-	if _, err := Recover(s.f.t.Context(), s.config(s.dir), stateDir, false); err != nil {
+	if _, err := Recover(s.f.t.Context(), s.config(s.dir), stateDir, begin.RecoverOptions{}); err != nil {
 		s.f.t.Fatal(err)
 	}
 	s.start()
@@ -76,7 +76,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 
 		refused := func(parts ...string) {
 			t.Helper()
-			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, false)
+			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, begin.RecoverOptions{})
 			if !errors.Is(err, registry.Conflict) {
 				t.Fatalf("recover beside a majority: got %v, want a refusal as conflict", err)
 			}
@@ -95,7 +95,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 		f.server("n3").recover()
 		f.leader("n1", "n2")
 		refused("n3 answered", "n3 goes on without n1")
-		if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, true); err != nil {
+		if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, begin.RecoverOptions{Force: true}); err != nil {
 			t.Errorf("forced recovery: got %v, want nil", err)
 		}
 	})
@@ -125,7 +125,7 @@ func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, false)
+		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, begin.RecoverOptions{})
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), "with node n1, 3 of the 5 that vote are there") {
 			t.Errorf("recovery while three of five voters are alive: got %v, want a Conflict that counts them", err)
 		}

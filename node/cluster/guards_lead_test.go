@@ -221,7 +221,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n1" {
 				c.Clock = clockAheadBy(ahead)
-				c.OnChange = messages.add
+				c.onEvent = messages.add
 			}
 			if guardOff {
 				clockTrusted(c)

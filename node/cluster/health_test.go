@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -33,7 +31,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 			t.Errorf("Ready = %v with the warnings %q, want nil and one warning about the disk", n2.Ready(), w)
 		}
 		if err := n1.handover.TransferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
-			t.Errorf("unchecked transfer, as by an older release: got %v, want n2 to refuse", err)
+			t.Errorf("unchecked transfer: got %v, want n2 to refuse", err)
 		}
 		if err := n1.TransferLeadership(timeoutContext(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
 			t.Errorf("operator's transfer: got %v, want a refusal because n2 is less healthy", err)
@@ -71,48 +69,11 @@ func TestUnhealthyNodeWithLongestLogIsElected(t *testing.T) {
 	})
 }
 
-// withoutPings is the network of a release that neither sends nor answers pings.
-type withoutPings struct{ calls.Network }
-
-func (n withoutPings) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
-	other := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
-		if method == calls.MethodPing {
-			return nil, calls.UnknownMethod(method)
-		}
-		return links.Call(ctx, name, method, request)
-	}
-	return faultyNet{Network: n.Network, call: other}.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
-		if method == calls.MethodPing {
-			return nil, calls.UnknownMethod(method)
-		}
-		return answer(ctx, from, method, request)
-	})
-}
-
-// n3 to n5 act like an older release, whose health is unknown. A leader with a fault prefers the healthy n2 to them, and
-// prefers them to a node with a fault.
-func TestOlderReleaseRanksBetweenHealthyAndImpaired(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		f := startFaultyFleet(t, 5, 1, false, func(name string, c *Config) {
-			if name > "n2" {
-				c.Net = withoutPings{c.Net}
-			}
-		})
-		time.Sleep(2 * f.makeLeader("n1").cfg.ReportWait)
-		f.injectFault("n1", keyWrong)
-		if next := f.leader("n1").cfg.Name; next != "n2" {
-			t.Fatalf("%s leads, want n2, the only node known to be healthy", next)
-		}
-		f.injectFault("n2", keyWrong)
-		f.leader("n1", "n2") // waits until one of the older nodes leads
-	})
-}
-
 // A busy machine is slow for seconds at a time, and not for long on end.
 func TestBriefSlownessDoesNotMakeNodeUnhealthy(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
-		f := startFaultyFleet(t, 3, 1, false, func(_ string, c *Config) { c.OnChange = messages.add })
+		f := startFaultyFleet(t, 3, 1, false, func(_ string, c *Config) { c.onEvent = messages.add })
 		n1 := f.makeLeader("n1")
 		for range 4 {
 			f.injectFault("n1", diskSlow)

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
@@ -37,7 +38,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		n1 := f.server("n1")
 		n1.halt()
 		restore := func(r io.Reader) error {
-			_, err := Restore(t.Context(), n1.config(n1.dir), n1.dir, r, f.founders, nil, nil)
+			_, err := Restore(t.Context(), n1.config(n1.dir), n1.dir, r, f.founders, fsm.RestoreOptions{})
 			return err
 		}
 

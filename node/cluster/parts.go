@@ -28,7 +28,6 @@ import (
 // newCluster builds a node on its opened data. It starts neither Raft nor any goroutine.
 func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch) *Cluster {
 	c := &Cluster{
-		failure:       failure{life},
 		cfg:           cfg,
 		life:          life,
 		participation: lifecycle.NewParticipation(),

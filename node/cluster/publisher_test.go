@@ -99,7 +99,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 		m.off.Store(true)
 		n := start(t, t.TempDir(), func(c *Config) {
 			m.configure("", c)
-			c.OnChange = messages.add
+			c.onEvent = messages.add
 		})
 		testkit.Eventually(t, "the operator is told", func() bool { return messages.count("not published", "the module is off") > 0 })
 
@@ -116,7 +116,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 		other := &keyModule{Signer: testkit.Key()}
 		n = n.restart(t, func(c *Config) {
 			other.configure("", c)
-			c.OnChange = messages.add
+			c.onEvent = messages.add
 		})
 
 		_, op = newPassport()
@@ -183,7 +183,7 @@ func TestFollowerWithoutCheckpointKeyWarns(t *testing.T) {
 		var messages operatorMessages
 		m := &keyModule{Signer: testkit.Key()}
 		f := startCluster(t, 3, func(name string, c *Config) {
-			c.OnChange = messages.add
+			c.onEvent = messages.add
 			if name != "n3" {
 				m.configure(name, c)
 			}

@@ -67,7 +67,7 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 				c.ReportWait = time.Hour
 			}
 			if name == "n1" {
-				c.OnChange = messages.add
+				c.onEvent = messages.add
 			}
 		})
 		if guardOff {
@@ -88,7 +88,7 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 func TestUnreachableLeaderMutesItselfIfTransferFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
-		f, n1 := startUnreachableLeader(t, false, func(_ string, c *Config) { c.OnChange = messages.add })
+		f, n1 := startUnreachableLeader(t, false, func(_ string, c *Config) { c.onEvent = messages.add })
 		_, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
 		if err := n1.Err(); err != nil {

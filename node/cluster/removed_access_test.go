@@ -153,7 +153,7 @@ func TestRestartedNodeFollowsLeaderThatOnlyItsSettingsName(t *testing.T) {
 func TestLeaderLogsWhichNodeAskedForChange(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var log operatorMessages
-		f := startCluster(t, 3, func(_ string, c *Config) { c.OnChange = log.add })
+		f := startCluster(t, 3, func(_ string, c *Config) { c.onEvent = log.add })
 		f.waitAllUp()
 		f.makeLeader("n1")
 

@@ -18,7 +18,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			var mu sync.Mutex
 			reports := 0
 			f := startCluster(t, 3, func(name string, c *Config) {
-				c.OnChange = func(what string) {
+				c.onEvent = func(what string) {
 					mu.Lock()
 					defer mu.Unlock()
 					if name == "n3" && strings.Contains(what, "node n3 was removed") {

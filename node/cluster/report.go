@@ -30,7 +30,7 @@ type reportReply struct {
 	// Reached has the high-water mark of each member's data. All members store it, for membership.StartupCheck.
 	Reached map[string]begin.Reach `cbor:"3,keyasint,omitempty"`
 
-	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock; 0 from an older release
+	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock
 
 	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that the receiver of any snapshot needs
 

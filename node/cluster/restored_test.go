@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -42,7 +43,7 @@ func (s *server) onDisk() {
 
 // restore restores a backup to the directory of a stopped node.
 func (s *server) restore(ctx context.Context, r io.Reader) error {
-	_, err := Restore(ctx, s.config(s.dir), s.dir, r, s.f.founders, nil, nil)
+	_, err := Restore(ctx, s.config(s.dir), s.dir, r, s.f.founders, fsm.RestoreOptions{})
 	return err
 }
 

@@ -13,6 +13,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -114,7 +116,7 @@ func TestScrubKeepsStableStoreValues(t *testing.T) {
 		}
 
 		before := n.valuesInFile(t)
-		if err := n.data.Log.Rewrite(); err != nil {
+		if err := n.data.Log.Rewrite(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 
@@ -130,7 +132,7 @@ func TestScrubKeepsStableStoreValues(t *testing.T) {
 	})
 }
 
-// valuesInFile returns the values beside the log, as a start would find them under the keys that the file has.
+// valuesInFile returns the values beside the log, as a start would find them.
 func (n *node) valuesInFile(t *testing.T) map[string]string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), raftlog.FileName)
@@ -148,25 +150,22 @@ func (n *node) valuesInFile(t *testing.T) map[string]string {
 	}
 	defer log.Close()
 
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
-	if err != nil {
+	values := valueMap{m: map[string]string{}}
+	if err := log.CopyValues(values); err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close()
+	return values.m
+}
 
-	found := make(map[string]string)
-	err = db.View(func(tx *bbolt.Tx) error {
-		return tx.Bucket([]byte("conf")).ForEach(func(key, _ []byte) error {
-			if value, err := log.Get(key); err == nil {
-				found[string(key)] = string(value)
-			}
-			return nil
-		})
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
+// valueMap is a raft.StableStore that only collects what is set.
+type valueMap struct {
+	raft.StableStore
+	m map[string]string
+}
+
+func (v valueMap) Set(key, value []byte) error {
+	v.m[string(key)] = string(value)
+	return nil
 }
 
 // eraseWhenFinal erases p as soon as its deactivation can no longer be undone.

@@ -87,7 +87,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
-	cfg.event = newReporter(log, cfg.OnChange)
+	cfg.event = newReporter(log, cfg.onEvent)
 
 	if err := files.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return nil, err
@@ -123,12 +123,12 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	return c, nil
 }
 
-// newReporter returns a Reporter that logs each event, and passes its sentence to onChange.
-func newReporter(log *slog.Logger, onChange func(what string)) event.Reporter {
+// newReporter returns a Reporter that logs each event, and passes its sentence to onEvent.
+func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
 	logEvent := event.Logger(log)
 	return func(kind event.Kind, what string, fields ...any) {
 		logEvent(kind, what, fields...)
-		onChange(what)
+		onEvent(what)
 	}
 }
 

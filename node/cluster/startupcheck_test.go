@@ -86,7 +86,7 @@ func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, false); !errors.Is(err, registry.Conflict) {
+		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, begin.RecoverOptions{}); !errors.Is(err, registry.Conflict) {
 			t.Errorf("recover n3 beside n2: got %v, want a conflict, since they are a majority", err)
 		}
 	})

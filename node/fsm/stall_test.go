@@ -5,13 +5,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/archive"
-	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -77,14 +75,14 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	}
 
 	h := stream.Header()
-	snaps := New(st, stateDir, fakeNode{term: h.Term}).Snapshots()
+	machine := New(st, stateDir, fakeNode{term: h.Term})
+	snaps := machine.Snapshots()
 
-	// expectStalled checks whether the sender would count as stalled after an hour without progress. It should only while
-	// the receiver is waiting for bytes.
+	// expectStalled checks whether time counts against the sender. It should only while the receiver is waiting for bytes.
 	expectStalled := func(when string, want bool) {
 		t.Helper()
-		if got := snaps.stalledAt(clock.Steady() + time.Hour); got != want {
-			t.Errorf("%s: stalled an hour later = %t, want %t", when, got, want)
+		if got := machine.AwaitsSender(); got != want {
+			t.Errorf("%s: AwaitsSender = %t, want %t", when, got, want)
 		}
 	}
 	expectStalled("nothing is received", false)

@@ -229,7 +229,7 @@ func TestRewriteGivesFreePagesBack(t *testing.T) {
 	}
 
 	before := s.FreeBytes()
-	if err := s.Rewrite(); err != nil {
+	if err := s.Rewrite(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if after := s.FreeBytes(); before < size || after > size/2 {
@@ -251,7 +251,7 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 		}
 	}
 
-	if err := s.Rewrite(); err != nil {
+	if err := s.Rewrite(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 101 || last != 300 {
@@ -294,7 +294,7 @@ func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	var fatalErr error
 	s.fail = func(err error) { fatalErr = err }
 	s.syncDir = func(string) error { return syscall.EIO }
-	if err := s.Rewrite(); !errors.Is(err, syscall.EIO) {
+	if err := s.Rewrite(t.Context()); !errors.Is(err, syscall.EIO) {
 		t.Fatalf("Rewrite: got %v, want EIO", err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 4}); err == nil {
@@ -322,7 +322,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(s.path, "in"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Rewrite(); err == nil {
+	if err := s.Rewrite(t.Context()); err == nil {
 		t.Fatal("Rewrite onto a directory: got nil, want an error")
 	}
 	if _, err := os.Stat(s.path + files.TemporarySuffix); !errors.Is(err, os.ErrNotExist) {
@@ -331,7 +331,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 
 	store(t, s, 4, 5, 1)
 	s.path = path
-	if err := s.Rewrite(); err != nil {
+	if err := s.Rewrite(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 1 || last != 5 {

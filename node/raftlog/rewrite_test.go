@@ -172,7 +172,7 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 	})
 
 	for range 4 {
-		if err := s.Rewrite(); err != nil {
+		if err := s.Rewrite(t.Context()); err != nil {
 			t.Error(err)
 		}
 	}

@@ -28,29 +28,16 @@ func NewReplay(origin string) *Replay {
 // Subjects returns how many subjects the map has.
 func (r *Replay) Subjects() int { return r.subjects.Len() }
 
-// Last returns the last leaf that was judged.
-func (r *Replay) Last() merkle.Leaf { return r.rules.Position().Last }
-
 // Learn tells r what policies say. They need not be trusted: a policy counts only from the leaf on that
 // commits to it. Without any, r demands the shortest recovery window that a policy may have.
 func (r *Replay) Learn(policies []proof.Entry) { r.rules.Learn(policies) }
 
-// Policies returns what another Replay must learn to judge as r does. complete is false if r has not learned
-// the newest policy.
-func (r *Replay) Policies() (_ []proof.Entry, complete bool) { return r.rules.Policies() }
-
 // Add judges the next leaves. Any error but ErrUnknownType says which rule the log has broken.
-func (r *Replay) Add(leaves ...merkle.Leaf) error { return r.each(leaves, r.addWithRoot) }
-
-// AddAgain is Add for leaves that were judged before. It leaves out the roots of the map, which take most of
-// the time.
-func (r *Replay) AddAgain(leaves ...merkle.Leaf) error { return r.each(leaves, r.add) }
-
-func (r *Replay) each(leaves []merkle.Leaf, add func(merkle.Leaf) error) error {
+func (r *Replay) Add(leaves ...merkle.Leaf) error {
 	for some := range slices.Chunk(leaves, merkle.PrefetchLeaves) {
 		r.subjects.Prefetch(some)
 		for _, l := range some {
-			if err := add(l); err != nil {
+			if err := r.add(l); err != nil {
 				return err
 			}
 		}
@@ -58,16 +45,14 @@ func (r *Replay) each(leaves []merkle.Leaf, add func(merkle.Leaf) error) error {
 	return nil
 }
 
-func (r *Replay) addWithRoot(l merkle.Leaf) error {
+func (r *Replay) add(l merkle.Leaf) error {
 	if l.Type() == merkle.TypeSeal {
 		if err := r.rules.CheckRoot(l, r.subjects.Root()); err != nil {
 			return err
 		}
 	}
-	return r.add(l)
+	return r.rules.Add(l, &r.subjects)
 }
-
-func (r *Replay) add(l merkle.Leaf) error { return r.rules.Add(l, &r.subjects) }
 
 // End checks that a checkpoint may end after the last leaf: that is a seal, of the epoch that the origin
 // names.

@@ -46,8 +46,6 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 		"Home":           func(c *Client) error { return errorOf(c.Home(ctx, someID)) },
 		"Leaves":         func(c *Client) error { return errorOf(c.Leaves(ctx, newer, 0)) },
 		"Organisations":  func(c *Client) error { return errorOf(c.Organisations(ctx, wire.OrganisationQuery{})) },
-		"PostAcceptance": func(c *Client) error { return errorOf(c.PostAcceptance(ctx, "a.b.c")) },
-		"PostStatus":     func(c *Client) error { return errorOf(c.PostStatus(ctx, "a.b.c")) },
 		"Private":        func(c *Client) error { return errorOf(c.Private(ctx, someID, "xz", testkit.Key())) },
 		"Record":         func(c *Client) error { return errorOf(c.Record(ctx, someID)) },
 		"Registry":       func(c *Client) error { return errorOf(c.Registry(ctx)) },

@@ -40,7 +40,7 @@ func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 		})
 	}
 
-	foreign := in.home.Of(acc.Iss) != in.policy.Country
+	foreign := acc.Iss.Country() != in.policy.Country
 	if foreign && in.proposing {
 		if provider := cachedSigner(in, acc); provider != nil {
 			return validateBareAcceptance(in, acc, provider)
@@ -62,7 +62,7 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 		return outcome{}, err
 	}
 
-	env := registry.AcceptanceEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, Provider: provider.lineage,
+	env := registry.AcceptanceEnv{Now: in.now, Clock: in.clock, Policy: in.policy, Provider: provider.lineage,
 		ProviderRecord: provider.record}
 	if in.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)

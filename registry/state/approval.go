@@ -119,7 +119,7 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 // ApplyBatch, and its writes stay in memory.
 func (s *Store) newTrial(cur *visibleState, snap snapshot, now registry.Millis) *applier {
 	return &applier{
-		Store:   &Store{home: s.home, counters: cur.counters},
+		Store:   &Store{counters: cur.counters},
 		w:       &writer{db: &bloomReader{db: snap.Snapshot}, scan: snap.Snapshot, rows: make(map[byte]map[string]*overlayRow)},
 		pending: *cur,
 		batch:   &Batch{Time: now},

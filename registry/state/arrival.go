@@ -83,7 +83,7 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	}
 
 	switch {
-	case rec == nil && in.home.Of(c.ID) == in.policy.Country: // a later create would collide with the staged rows
+	case rec == nil && c.ID.Country() == in.policy.Country: // a later create would collide with the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
 	case rec == nil: // its first stay here
@@ -272,7 +272,7 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 
 		imported := importedStrand{Disclosure: s.Text}
 		include := s.Last != nil && s.Last.Iat <= in.clock.Unix()+in.policy.MaxClockSkew
-		if include && in.home.Of(s.Strand.Provider) == in.policy.Country {
+		if include && s.Strand.Provider.Country() == in.policy.Country {
 			var err error
 			include, err = validAfterImport(in, s.Last, s.How)
 			if err != nil {

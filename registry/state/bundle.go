@@ -67,7 +67,6 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 // entries of a history as the sealed map counts. Keeping a snapshot of the seal's rows would delay erasure.
 type prover struct {
 	committed
-	home    registry.Home
 	country registry.Country
 	pub     *Publication // the checkpoint that the proofs lead to
 	bundle  *proof.Bundle
@@ -110,7 +109,6 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 	defer snap.close()
 	p := &prover{
 		committed: committed{snap.Snapshot},
-		home:      l.s.home,
 		country:   l.s.Policy().Country,
 		pub:       pub,
 		bundle:    &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal},
@@ -169,9 +167,9 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	case err != nil:
 		return err
 	case opening.Count == 0 && q.From == 0: // the map proves absence, if the record belongs to this country
-		return p.home.Check(id, p.country)
+		return checkIssuedIn(id, p.country)
 	case opening.Count == 0:
-		if err := p.home.Check(id, p.country); err != nil {
+		if err := checkIssuedIn(id, p.country); err != nil {
 			return err
 		}
 		return unknownEntries("from", q.From, 0)
@@ -452,7 +450,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	b.Strands = append(b.Strands, placed)
 
 	listed := provider == rec.id || slices.ContainsFunc(b.Providers, func(h proof.History) bool { return h.ID == provider })
-	if listed || p.home.Of(provider) != p.country {
+	if listed || provider.Country() != p.country {
 		return nil
 	}
 

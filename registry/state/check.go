@@ -73,7 +73,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 		return Proposal{}, nil, err
 	}
 
-	in := inputs{home: s.home, checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
+	in := inputs{checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
 		zone: s.rootZone, epoch: cur.incarnations.Present().Number, keyring: s.Keyring, proved: &s.proved}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
 		// The record usually does not exist, and Bloom filters tell that without reading from the disk.

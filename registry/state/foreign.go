@@ -141,7 +141,7 @@ type foreignAcceptance struct {
 
 // checkForeignAcceptance validates a foreign provider's statement against the provider's record in the bundle.
 func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledStatement) (*foreignAcceptance, *Result, error) {
-	country := in.home.Of(acc.Iss)
+	country := acc.Iss.Country()
 	if country == in.policy.Country {
 		return nil, nil, registry.Errorf(registry.Invalid,
 			"provider %s is registered here: send its statement without a proof bundle", acc.Iss)
@@ -170,7 +170,7 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 // cachedSigner returns the foreign provider of a statement, if a recent bundle has proved the key that signed it. Otherwise it
 // returns nil: the key may be newer than that bundle, and strangers must not learn which providers have sent one.
 func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
-	trust, err := in.zone(in.home.Of(acc.Iss))
+	trust, err := in.zone(acc.Iss.Country())
 	if err != nil {
 		return nil
 	}

@@ -301,7 +301,7 @@ func (m *model) compareStrands(t failer, r *modelRecord, v *View) {
 	n := 0
 	for _, d := range r.inForce().Strands {
 		want, ok := r.disclosed[d]
-		got, shown := v.Disclosed(d)
+		got, shown := disclosed(v, d)
 		if shown != ok {
 			t.Fatalf("%s: strand %s is shown %v, want %v", v.ID, d, shown, ok)
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/plumbing/pebbledisk"
-	"github.com/dcann/dcann/registry"
 )
 
 // The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache.
@@ -25,14 +24,6 @@ const (
 // default.
 type Options struct {
 	FS vfs.FS // nil: the operating system's
-
-	// Home says in which country a record resides, unless the state knows that it has moved. ApplyBatch uses it, so
-	// it must give the same answer on all nodes for the same entry.
-	Home registry.Home
-
-	// Foreign looks up storage providers that are registered in other countries. Only reads use it. If it is nil,
-	// a lookup of a passport omits the endpoints of such providers, with the reason registry.ProviderForeign.
-	Foreign ForeignProviders
 
 	// Zone is the root zone, the signed list of all countries' registries. Only Check uses it. If it is nil, Check
 	// rejects transfers and everything that comes from another country.

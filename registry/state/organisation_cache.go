@@ -34,26 +34,12 @@ type organisation struct {
 	keys   providerKeys
 }
 
-// ForeignProviders returns what is known about a provider of another country. It must do no I/O, and must be safe for
-// concurrent use. Whenever its answer for a provider changes, call Store.ForeignChanged.
-type ForeignProviders func(registry.ID) registry.ProviderView
-
-// ForeignChanged invalidates all cached answers that depend on this provider of another country.
-func (s *Store) ForeignChanged(id registry.ID) {
-	ref, _ := refOf(id)
-	s.versions.bump(slotOf(ref))
-}
-
 // provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st,
 // the list of counters that the caller's answer depends on.
 func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	ref, ok := refOf(id)
-	if policy := s.Policy(); policy == nil || s.home.Of(id) != policy.Country {
-		if s.foreign == nil {
-			return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil
-		}
-		st.include(s.versions.read(slotOf(ref)))
-		return &organisation{ProviderView: s.foreign(id)}, nil
+	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {
+		return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil
 	}
 
 	if !ok { // a malformed identifier: report an unknown provider, rather than an unreachable registry

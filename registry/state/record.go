@@ -152,16 +152,21 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 }
 
 // checkHome returns an error of kind Misdirected if the record id does not reside in this registry's country, here.
-// given maps identifiers to countries, and the record's own moves override it. rec is nil if the record has no row.
-func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.Country) error {
+// rec is nil if the record has no row.
+func (rec *record) checkHome(id registry.ID, here registry.Country) error {
 	if rec == nil {
-		return given.Check(id, here)
+		return checkIssuedIn(id, here)
 	}
-	err := given.After(rec.lineage).Check(id, here)
+	err := registry.Home(nil).After(rec.lineage).Check(id, here)
 	if err != nil && rec.lineage.Status == registry.Moved {
 		err = fmt.Errorf("%w; the passport can be changed in its new country once its holder has finished the move", err)
 	}
 	return err
+}
+
+// checkIssuedIn is checkHome for a record that has not moved.
+func checkIssuedIn(id registry.ID, here registry.Country) error {
+	return registry.Home(nil).Check(id, here)
 }
 
 // check detects a damaged row that lacks parts which other code relies on.

@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -37,7 +38,7 @@ func (fx *fixture) wantStrands(p *person, want ...registry.Disclosure) {
 	}
 
 	for _, d := range want {
-		if s, ok := v.Disclosed(d.Digest); !ok || s.Text != d.Text {
+		if s, ok := disclosed(v, d.Digest); !ok || s.Text != d.Text {
 			fx.t.Fatalf("strand %s is not disclosed", d.Strand.ID)
 		}
 	}
@@ -366,4 +367,13 @@ func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 	case !fx.store.DueTick(fx.now + 1):
 		t.Error("at the end of the second window: DueTick(now+1) = false, want true")
 	}
+}
+
+// disclosed returns the strand of v whose disclosure has this digest.
+func disclosed(v *View, d registry.Digest) (*StrandView, bool) {
+	i := slices.IndexFunc(v.Strands, func(s StrandView) bool { return s.Digest == d })
+	if i < 0 {
+		return nil, false
+	}
+	return &v.Strands[i], true
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -72,7 +71,6 @@ func asSigned[T registry.Signed](parse func([]byte) (T, error)) func([]byte) (re
 type inputs struct {
 	reader
 	checkTimes
-	home     registry.Home
 	policy   *registry.Policy // in force; nil before the first one
 	counters countersRow
 
@@ -94,12 +92,12 @@ type inputs struct {
 
 // inputs returns the inputs for validating the current command.
 func (a *applier) inputs() inputs {
-	return inputs{home: a.home, reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
+	return inputs{reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
 }
 
 // env converts the inputs for the rules of package registry. inForce is the current version of the record.
 func (in inputs) env(inForce *registry.Record) registry.Env {
-	return registry.Env{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
+	return registry.Env{Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
 		CountUndone: in.counters.Level < grantsLevel} // at older cluster versions, undone operations still use up quota
 }
 
@@ -110,7 +108,7 @@ func (in inputs) loadResident(id registry.ID) (*record, error) {
 	if err != nil {
 		return nil, err
 	}
-	return rec, rec.checkHome(in.home, id, in.policy.Country)
+	return rec, rec.checkHome(id, in.policy.Country)
 }
 
 // outcome is the result of a successful validation. One of its fields is set.
@@ -137,7 +135,7 @@ func Parse(t CommandType, raw []byte) (registry.Signed, error) {
 
 	spec := specOf(t)
 	if spec == nil || spec.parse == nil {
-		return nil, registry.Errorf(registry.Invalid, "%s: %s", t, peertext.UnknownSignedType)
+		return nil, registry.Errorf(registry.Invalid, "%s: this type of signed message is unknown to this release", t)
 	}
 	return spec.parse(raw)
 }

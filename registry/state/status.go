@@ -13,7 +13,7 @@ import (
 
 // validateStatus validates a status statement. Accreditation.Check lists the kinds of error.
 func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
-	if err := in.home.Check(st.Sub, in.policy.Country); err != nil {
+	if err := checkIssuedIn(st.Sub, in.policy.Country); err != nil {
 		return outcome{}, err
 	}
 	if known, err := knownStatement(in, st.Name); known != nil || err != nil {
@@ -24,7 +24,7 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	env := registry.StatusEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy}
+	env := registry.StatusEnv{Now: in.now, Clock: in.clock, Policy: in.policy}
 	var acc registry.Accreditation
 	var storeErr error // set by env.Named, so that a failure of the store is not reported as a rejection
 	if org != nil && org.lineage.Kind == registry.Organisation {

@@ -28,8 +28,6 @@ import (
 // UpdateCounts wait for ApplyBatch.
 type Store struct {
 	// From Options.
-	home     registry.Home
-	foreign  ForeignProviders
 	rootZone Zone
 
 	onBadSignature func(BadSignature)
@@ -98,8 +96,6 @@ func Open(dir string, o Options) (*Store, error) {
 	}
 
 	s := &Store{
-		home:     o.Home,
-		foreign:  o.Foreign,
 		rootZone: o.Zone,
 		db:       db,
 		fs:       o.FS,
@@ -333,7 +329,7 @@ func (s *Store) DueTick(now registry.Millis) bool { return s.visible.Load().firs
 // checkHome calls record.checkHome with this registry's country. It returns nil while there is no policy.
 func (s *Store) checkHome(id registry.ID, rec *record) error {
 	if policy := s.Policy(); policy != nil {
-		return rec.checkHome(s.home, id, policy.Country)
+		return rec.checkHome(id, policy.Country)
 	}
 	return nil
 }

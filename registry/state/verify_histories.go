@@ -243,7 +243,7 @@ func (c *historyChecker) verify(ctx context.Context, id registry.ID, strands []r
 		c.verifier = proof.NewVerifier(c.sealed, c.trust)
 	}
 	known := func(key merkle.Key) *proof.Subject { return c.known[key] }
-	return c.verifier.VerifyAt(c.log.s.home, b, known, b.Seal.Time.Time())
+	return c.verifier.VerifyAt(nil, b, known, b.Seal.Time.Time())
 }
 
 // wholeBundle joins the pages of a record's proof.

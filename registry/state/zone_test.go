@@ -1,7 +1,6 @@
 package state
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -64,58 +63,4 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	}
 
 	fx.checkIntegrity()
-}
-
-// Options.Home tells the store in which country a record lives, and Options.Foreign describes providers of other
-// countries.
-func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
-	t.Parallel()
-	var abroad registry.ID
-	known := registry.ProviderView{Reachable: true, Known: true, Status: registry.Active, Standing: registry.OrgSuspended}
-
-	home := func(id registry.ID) registry.Country {
-		if id == abroad {
-			return "de"
-		}
-		return id.Country()
-	}
-
-	foreign := func(registry.ID) registry.ProviderView { return known }
-	s, err := Open("state", Options{FS: vfs.NewMem(), Foreign: foreign, Home: home})
-	must(t, err)
-	defer s.Close()
-	fx := fixtureOn(t, s)
-	vault := fx.createProvider("Vault")
-	d := fx.newStrand("purchases", vault.id)
-	alice := fx.createPassport(d)
-	fx.mustAccept(vault, alice.id, d.Digest)
-
-	// Treat the provider as foreign. Options.Foreign says that it is suspended, so the strand is withheld.
-	abroad = vault.id
-	v := fx.record(alice.id)
-	switch {
-	case v.Strands[0].Withheld != registry.ProviderSuspended:
-		t.Errorf("strand at a foreign provider: Strands[0].Withheld = %v, want %v",
-			v.Strands[0].Withheld, registry.ProviderSuspended)
-	case !s.Current(v.Stamp):
-		t.Error("strand at a foreign provider: Current(Stamp) = false, want true")
-	}
-
-	s.ForeignChanged(vault.id)
-	if s.Current(v.Stamp) {
-		t.Error("the answer stays current when the provider changes")
-	}
-
-	// Treat the passport as foreign. An operation on it is refused with the name of its home country.
-	abroad = alice.id
-	_, err = fx.submitOp(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil))
-	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Misdirected || e.Country != "de" {
-		t.Errorf("operation on a passport abroad: got %v, want misdirected to de", err)
-	}
-
-	replay := registry.NewReplay(s.Policy())
-	replay.SetHome(s.home)
-	if _, err := replay.Apply(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil), fx.now); !errors.Is(err, registry.Misdirected) {
-		t.Errorf("the same in a Replay: got %v, want misdirected", err)
-	}
 }

@@ -254,9 +254,4 @@ func Decode(data []byte, v any) error {
 }
 
 // Encode returns v, a body of this package, as JSON for the wire.
-func Encode(v any) ([]byte, error) { return json.Marshal(v, encodeOptions) }
-
-// EncodeOptions returns the options of Encode, for a caller that adds others, such as indentation.
-func EncodeOptions() json.Options { return encodeOptions }
-
-var encodeOptions = json.JoinOptions(json.Deterministic(true), json.WithMarshalers(json.MarshalToFunc(encodeStrand)))
+func Encode(v any) ([]byte, error) { return json.Marshal(v, json.Deterministic(true)) }

@@ -53,7 +53,7 @@ type Proof struct {
 }
 
 // Strand is a strand of a passport. Private strands appear only in responses to the holder. A strand has Endpoint or
-// Withheld, never both. On the wire, the field "endpoints" repeats Endpoint, always as an array.
+// Withheld, never both. On the wire, Endpoint is the array "endpoints".
 type Strand struct {
 	ID         string              `json:"id"`
 	Digest     registry.Digest     `json:"digest"`
@@ -63,20 +63,21 @@ type Strand struct {
 	Class      []string            `json:"class,omitempty"`
 	Tags       []string            `json:"tags,omitempty"`
 	Accepted   bool                `json:"accepted"` // as the provider last stated; false if it never did
-	Endpoint   Endpoints           `json:"endpoint,omitempty"`
+	Endpoint   Endpoints           `json:"endpoints,omitempty"`
 	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
 
 	Disclosure string `json:"disclosure,omitzero"` // only in the response to the holder's own request (SuffixPrivate)
 }
 
-// encodeStrand adds the JSON field "endpoints". It is derived rather than a struct field, so a stored copy cannot reveal
-// a withheld Endpoint.
-func encodeStrand(enc *jsontext.Encoder, s *Strand) error {
+// MarshalJSONTo implements json.MarshalerTo. It adds the deprecated field "endpoint", which is the only one that the Go client of
+// 0.19.0 reads.
+func (s Strand) MarshalJSONTo(enc *jsontext.Encoder) error {
 	type fields Strand
 	return json.MarshalEncode(enc, struct {
 		fields
-		Endpoints []string `json:"endpoints,omitempty"`
-	}{fields(*s), s.Endpoint})
+		Deprecated Endpoints `json:"endpoint,omitempty"`
+		Array      []string  `json:"endpoints,omitempty"`
+	}{fields(s), s.Endpoint, s.Endpoint})
 }
 
 // Endpoints are URLs. One URL is written as a string, several as an array.

@@ -48,40 +48,6 @@ func TestIdleChangesPollCostsOneRequest(t *testing.T) {
 	}
 }
 
-// An older gate either does not advertise the feed, or answers 404 while a newer gate at the same address advertises it.
-func TestChangesFallsBackToReceiptsAtOlderGate(t *testing.T) {
-	for route, edit := range map[string]func(int, []byte) (int, []byte){
-		vault.WellKnown: replaceText(`"news"`, `"other"`),
-		vault.PathNews:  func(int, []byte) (int, []byte) { return http.StatusNotFound, nil },
-	} {
-		t.Run(route, func(t *testing.T) {
-			s := newScene(t)
-			g := s.alice.Give(s.vault, s.approval())
-			editResponses(s.vault, route, edit)
-			first := s.changes("")
-			rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
-
-			// A cursor begins with a position in the receipts. The fallback must preserve the rest.
-			const rest = "..0"
-			next := s.changes(first.Next + rest)
-			if len(next.Receipts) != 1 {
-				t.Fatalf("got the receipts %+v, want one", next.Receipts)
-			}
-
-			receipt := next.Receipts[0]
-			if receipt.Event != grant.EventRevoked || receipt.Fault != nil {
-				t.Errorf("got the receipt %+v, want a valid revocation", receipt)
-			}
-			if want := receipt.Cursor + rest; next.Next != want {
-				t.Errorf("next cursor: got %q, want %q", next.Next, want)
-			}
-			if s.changes(next.Next).More {
-				t.Error("More at the end of the feed = true, want false")
-			}
-		})
-	}
-}
-
 // Changes reports a receipt that does not verify in Forged, and still returns the others.
 func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	s := newScene(t)
@@ -102,21 +68,4 @@ func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	// A gate that promises more without advancing the cursor would cause an endless loop.
 	editResponses(s.vault, vault.PathNews, replaceText(`"next":`, `"more":true,"next":`))
 	s.wantReason(vault.WrongGate, errOf(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
-}
-
-// A gate of 0.16.0 goes back only part of the way, whatever the client asks for.
-func TestChangesStartsFromBeginningAfterShortRewind(t *testing.T) {
-	s := newScene(t)
-	s.alice.Give(s.vault, s.approval())
-	cursor := s.changes("").Next
-	editResponses(s.vault, vault.PathNews, replaceText(`"receipts":[]`, `"receipts":[],"reset":true,"more":true`))
-
-	if news := s.changes(cursor); !news.Reset || len(news.Receipts) != 1 {
-		t.Errorf("Changes: got %+v, want a reset with the first receipt", news)
-	}
-
-	news := rogue.Must(s.company.ChangesWithShortRewind(t.Context(), s.vault.ID, cursor))
-	if !news.Reset || len(news.Receipts) != 0 {
-		t.Errorf("ChangesWithShortRewind: got %+v, want a reset without receipts", news)
-	}
 }

@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -11,31 +10,21 @@ import (
 // History identifies the timeline of the gate's store, so that its backups displace no others. Gates on one store have the same
 // timeline. An empty, restored, migrated or rolled-back store begins a new one. So does a gate that may run on a copy of the
 // database, and it keeps that timeline when it is promoted. The first call at such a gate takes up to three seconds.
-//
-// since is the time of the last restore, rollback or accepted loss, or zero. Older backups may have data that the store lacks.
-func (g *Gate) History(ctx context.Context) (id string, since time.Time, _ error) {
+func (g *Gate) History(ctx context.Context) (string, error) {
 	branch, err := g.ownership.Branch(ctx)
 	if err != nil {
-		return "", since, err
+		return "", err
 	}
 	var storeRow rows.Gate
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
-		return "", since, err
-	}
-	var lossAccepted int64
-	if _, err := g.store.Read(ctx, rows.KeyLoss, &lossAccepted); err != nil {
-		return "", since, err
+		return "", err
 	}
 
-	if last := max(storeRow.Restored, lossAccepted); last > 0 {
-		since = time.Unix(last, 0).UTC()
-	}
-
-	id = fmt.Sprintf("%s-%d", storeRow.StoreID(), storeRow.Restored)
+	id := fmt.Sprintf("%s-%d", storeRow.StoreID(), storeRow.Restored)
 	if branch != "" {
 		id += "-" + branch
 	}
-	return id, since, nil
+	return id, nil
 }
 
 // FlushJournal appends the entries that the store has and the journal may lack, as after a failed write. Call it before you copy

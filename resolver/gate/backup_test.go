@@ -68,7 +68,8 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 	for _, text := range revocations {
 		files = append(files, strings.NewReader(text))
 	}
-	done, err := gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs, files...)
+	done, err := gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs,
+		gate.RestoreOptions{Journals: files})
 	if err == nil {
 		s.vault.Gate = s.vault.Sibling()
 		s.vault.Serve(s.vault.Gate)
@@ -147,7 +148,7 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 			{backup: string(s.backup[:len(s.backup)-40]), revocations: string(s.revocations), wantText: "cut off"},
 			{backup: "PK\x03\x04", revocations: string(s.revocations), wantText: "not the backup"},
 			{
-				backup:      strings.Replace(string(s.backup), "Format\x01", "Format\x04", 1),
+				backup:      strings.Replace(string(s.backup), "Format\x03", "Format\x04", 1),
 				revocations: string(s.revocations),
 				wantText:    "newer release",
 			},

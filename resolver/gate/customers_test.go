@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -65,7 +66,7 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 
 		// Bob redeems the other one.
 		path := must(bob.At(s.vault).Place(ctx, "a", code)).Path
-		list := must(customers.Invitations(ctx))
+		list := s.invitations()
 		s.equal("invitations", len(list), 1)
 		s.equal("status", list[0].Status, "redeemed")
 		s.equal("passport", list[0].Passport, bob.ID)
@@ -85,11 +86,11 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
 			return tx.Put("i/"+jws.EncodeBase64(sum[:]), must(cbor.Marshal(s.Now().Add(day).Unix())))
 		}))
-		s.equal("status", must(customers.Invitations(ctx))[0].Status, "open")
+		s.equal("status", s.invitations()[0].Status, "open")
 
 		carol := s.Passport()
 		s.noError(errOf(carol.At(s.vault).Place(ctx, "a", "earlier")))
-		s.equal("passport", must(customers.Invitations(ctx))[0].Passport, carol.ID)
+		s.equal("passport", s.invitations()[0].Passport, carol.ID)
 	})
 }
 
@@ -295,7 +296,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 		var backup bytes.Buffer
 		s.noError(s.vault.Gate.Backup(ctx, &backup, false))
 		s.noError(errOf(s.holder().Revoke(ctx, revoked.Name)))
-		return gate.Migrate(ctx, &backup, rows, nil, bytes.NewReader(must(os.ReadFile(s.vault.Config.Revocations))))
+		return gate.Migrate(ctx, &backup, rows, nil, s.vault.Config.Revocations)
 	}
 
 	if _, err := migrate(live); err == nil || !strings.Contains(err.Error(), "accepted writes") {
@@ -319,7 +320,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 		invited,
 		customers.Purge(ctx, s.alice.ID),
 		customers.Change(ctx, s.alice.ID, func(*gate.Profile) {}),
-		s.vault.Gate.AddPlace(ctx, s.alice.ID, "b", "b"),
+		errOf(s.vault.Gate.AddPlace(ctx, s.alice.ID, "b", "b")),
 	} {
 		s.wantReason(vault.Unavailable, err)
 	}
@@ -373,17 +374,17 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 		folder := filepath.Join(root, name)
 		s.noError(os.MkdirAll(folder, 0o700))
 		s.noError(os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600))
-		p := must(g.MapPlace(ctx, s.alice.ID, "mail", name))
-		s.equal("repeated MapPlace", must(g.MapPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
+		p := must(g.AddPlace(ctx, s.alice.ID, "mail", name))
+		s.equal("repeated AddPlace", must(g.AddPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
 		s.notContains(p.Path, "annabella")
 
 		for _, taken := range []string{"users", name, name + "/x"} {
-			s.wantReason(vault.Conflict, g.AddPlace(ctx, s.shop.ID, "other", taken))
+			s.wantReason(vault.Conflict, errOf(g.AddPlace(ctx, s.shop.ID, "other", taken)))
 		}
 		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-			s.wantReason(vault.Invalid, g.AddPlace(ctx, s.shop.ID, "other", wrong))
+			s.wantReason(vault.Invalid, errOf(g.AddPlace(ctx, s.shop.ID, "other", wrong)))
 		}
-		s.contains(must(g.MapPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
+		s.contains(must(g.AddPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
 
 		// The place works like any other.
 		d := must(registry.NewDisclosure(registry.Strand{
@@ -408,32 +409,20 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 	})
 }
 
-// A gate of an earlier release would mistake the random path for the folder, and write the holder's files there.
-func TestMappedFolderNeedsUpgradedStore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
-		s := newJournalScene(t, nil)
-		ctx := t.Context() // its store counts as shared
-		add := func() error { return s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", "anna@example.org") }
-		s.wantReason(vault.Invalid, add())
-		s.noError(s.vault.Gate.Upgrade(ctx))
-		s.noError(add())
-	})
-}
-
 func TestBillingAndReplayTolerateCorruptCustomerRows(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
 		bob := s.Passport()
-		s.noError(g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
+		s.noError(errOf(g.AddPlace(ctx, bob.ID, "mail", "accounts/1")))
 
 		// Corrupt Alice's customer row and one of her usage rows.
 		s.noError(s.rows.Update(ctx, func(tx storage.Tx) error {
 			holder := string(s.alice.ID)
 			return errors.Join(tx.Put("m/"+holder, []byte{0xff}), tx.Put("q/"+holder+"/2020-01", []byte{0xff}))
 		}))
-		s.noError(g.Customers().Each(ctx, func(gate.Customer) error { return nil }))
+		s.noError(g.Customers().Each(ctx, "", func(gate.Customer) error { return nil }))
 
 		// Bob's erase is replayed after a rollback.
 		rollBack := s.snapshot()
@@ -443,4 +432,21 @@ func TestBillingAndReplayTolerateCorruptCustomerRows(t *testing.T) {
 		s.wantReason(vault.NotFound, errOf(g.Customers().Get(ctx, bob.ID)))
 		s.noError(s.put("b", "b"))
 	})
+}
+
+// invitations returns the gate's invitations, oldest first.
+func (s *scene) invitations() (all []gate.Invitation) {
+	s.noError(s.vault.Gate.Customers().EachInvitation(s.Context(), func(i gate.Invitation) error {
+		all = append(all, i)
+		return nil
+	}))
+	slices.SortFunc(all, gate.Invitation.Compare)
+	return all
+}
+
+// inviteFor returns the code of a new invitation.
+func (s *scene) inviteFor(valid time.Duration) string {
+	code, _, err := s.vault.Gate.Customers().Invite(s.Context(), valid, gate.Profile{})
+	s.noError(err)
+	return code
 }

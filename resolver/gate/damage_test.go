@@ -204,7 +204,8 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 		// A restored gate knows the same damage, and serves the intact file.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
-		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs)).Damaged, 3)
+		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs,
+			gate.RestoreOptions{})).Damaged, 3)
 		s.vault.Gate = s.vault.Sibling()
 		s.vault.Serve(s.vault.Gate)
 		s.equal("damaged files", s.damagedFiles(), want)
@@ -230,7 +231,7 @@ func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 		blobs := s.vault.Config.Blobs
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
-		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs)).Damaged, 1)
+		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs, gate.RestoreOptions{})).Damaged, 1)
 		content := must(blobs.Open(ctx, blob))
 		defer content.Close()
 		s.equal("repaired blob", string(must(io.ReadAll(content))), "2")

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -153,7 +154,8 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		restored := t.TempDir()
 		s.restart(func(c *gate.Config) {
 			storeAllIn(t, restored, c)
-			s.noError(errOf(gate.Restore(ctx, &before, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
+			s.noError(errOf(gate.Restore(ctx, &before, c.Rows, c.Blobs,
+				gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(journal)))}})))
 		})
 
 		s.noError(s.vault.Gate.Sweep(ctx))
@@ -165,7 +167,8 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(s.vault.Gate.Backup(ctx, &after, true))
 		s.restart(func(c *gate.Config) {
 			storeAllIn(t, t.TempDir(), c)
-			s.noError(errOf(gate.Restore(ctx, &after, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
+			s.noError(errOf(gate.Restore(ctx, &after, c.Rows, c.Blobs,
+				gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(journal)))}})))
 		})
 
 		s.noError(s.read(s.holder()))
@@ -220,14 +223,14 @@ func TestPurgeSparesReassignedPath(t *testing.T) {
 		g := s.vault.Gate
 		rows := s.vault.Config.Rows
 		bob := s.Passport()
-		s.noError(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"))
+		s.noError(errOf(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1")))
 		s.noError(g.RemovePlace(ctx, "accounts/1"))
 
 		// Simulate the interruption by deleting only the two rows of the place.
 		s.noError(rows.Update(ctx, func(tx storage.Tx) error {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))
-		s.noError(g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
+		s.noError(errOf(g.AddPlace(ctx, bob.ID, "mail", "accounts/1")))
 		s.noError(g.Customers().Purge(ctx, s.alice.ID))
 		s.equal("places", must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
 	})
@@ -238,7 +241,7 @@ func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		deposited := s.giveGrant(nil)
-		s.noError(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"))
+		s.noError(errOf(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1")))
 		s.noError(errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)))
 		s.noError(s.read(s.shopSession(deposited)))
 		s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -276,7 +277,8 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 
 		// The journal is passed twice, and each entry must count once. act has ended two grants, and made eight other
 		// changes.
-		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewReader(journal), bytes.NewReader(journal)))
+		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs,
+			gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(journal), bytes.NewReader(journal)}}))
 		s.equal("revoked grants", done.Revoked, 2)
 		s.equal("replayed", done.Replayed, 8)
 		s.equal("paused grants", done.Paused, 0)
@@ -484,7 +486,6 @@ func TestRevocationHoldsInAFullStore(t *testing.T) {
 func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
-		s.noError(s.vault.Gate.Upgrade(t.Context()))
 		first, last := s.giveGrant(nil), s.giveGrant(nil)
 		rollBack := s.snapshot()
 		path := filepath.Join(s.dir, "a")

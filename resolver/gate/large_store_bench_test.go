@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -96,7 +97,7 @@ func (v oldVault) restore() string {
 	journal := must(os.Open(v.vault.Config.Revocations))
 	defer journal.Close()
 
-	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, journal))
+	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, gate.RestoreOptions{Journals: []io.Reader{journal}}))
 	v.equal("replayed", done.Replayed, v.erased)
 	return path
 }

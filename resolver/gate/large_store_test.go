@@ -84,7 +84,8 @@ func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 
 				to := s.configWith(noStores)
 				journal := c.copyOf(string(must(os.ReadFile(to.Revocations))))
-				must(gate.Restore(t.Context(), bytes.NewReader(backup), to.Rows, to.Blobs, strings.NewReader(journal)))
+				must(gate.Restore(t.Context(), bytes.NewReader(backup), to.Rows, to.Blobs,
+					gate.RestoreOptions{Journals: []io.Reader{strings.NewReader(journal)}}))
 				s.equal("account scans", s.scansAtStart(to), c.scans)
 				s.wantReason(vault.NotFound, s.read(s.holder()))
 			})
@@ -116,7 +117,7 @@ func TestLongJournalScansAccountsOnce(t *testing.T) {
 		// Of the three customers' six files, the journal leaves one.
 		counter := &scanCounter{Rows: to.Rows}
 		options := gate.RestoreOptions{Journals: []io.Reader{strings.NewReader(journal)}, TempDir: t.TempDir()}
-		must(gate.RestoreWith(t.Context(), bytes.NewReader(backup), counter, nil, options))
+		must(gate.Restore(t.Context(), bytes.NewReader(backup), counter, nil, options))
 		s.equal("account scans", counter.scans.Load(), int64(1))
 		s.equal("remaining rows", rowsWith(to.Rows, "f/accounts/"), "f/accounts/0000002/1\n")
 		s.equal("temporary files", len(must(os.ReadDir(options.TempDir))), 0)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -20,7 +19,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
@@ -244,17 +242,16 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 
 		// So does a cursor from before a restore.
 		s.restoreFrom(backup.Bytes())
-		news := must(s.grantee().News(t.Context(), seen.Next))
-		s.equal("reset", news.Reset, true)
-		s.equal("receipt is listed again", len(news.Receipts) == 1, true)
-		s.equal("reset", must(s.grantee().News(t.Context(), news.Next)).Reset, false)
+		receipts, _, resets := s.readNews(seen.Next)
+		s.equal("resets", resets, 1)
+		s.equal("receipts listed again", len(receipts), 1)
 	})
 }
 
 // readNews reads the shop's feed to its end. It returns the receipts' cursors, the next cursor, and how many pages said Reset.
 func (s *scene) readNews(after string) (receipts []string, next string, resets int) {
 	for {
-		news := must(s.grantee().NewsWithShortRewind(s.Context(), after))
+		news := must(s.grantee().News(s.Context(), after))
 		if news.Reset {
 			resets++
 		}
@@ -273,7 +270,7 @@ func (s *scene) readNews(after string) (receipts []string, next string, resets i
 func (s *scene) restoreFrom(backup []byte) {
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 	s.Stores(&s.vault.Config)
-	must(gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs))
+	must(gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
 	s.vault.Serve(s.vault.Sibling())
 }
 
@@ -332,7 +329,7 @@ func TestChangeFeedGoesBackOnlyToLostSpan(t *testing.T) {
 			_, _, resets = s.readNews(next)
 			s.equal("later resets for a cursor "+name, resets, 0)
 
-			// A client that does not opt in gets everything. Session.News would hide a short rewind, so this is a plain request.
+			// A client that does not opt in gets everything. Session.News always opts in.
 			_, body := s.send(s.grantee(), http.MethodGet, vault.PathNews+"?after="+c.after, "")
 			var page vault.News
 			s.noError(json.Unmarshal([]byte(body), &page))
@@ -340,7 +337,7 @@ func TestChangeFeedGoesBackOnlyToLostSpan(t *testing.T) {
 		}
 
 		// A client would take receipts in a page with Reset for the first of their grants.
-		s.equal("receipts beside Reset", len(must(s.grantee().NewsWithShortRewind(t.Context(), ahead)).Receipts), 0)
+		s.equal("receipts beside Reset", len(must(s.grantee().News(t.Context(), ahead)).Receipts), 0)
 	})
 }
 
@@ -369,7 +366,7 @@ func TestChangeFeedKeepsItsPlaceAfterRollbackAndMigration(t *testing.T) {
 		t.Cleanup(func() { rows.Close() })
 		time.Sleep(2 * time.Minute)
 		s.Pass(0)
-		must(gate.Migrate(t.Context(), &backup, rows, nil, bytes.NewReader(must(os.ReadFile(s.vault.Config.Revocations)))))
+		must(gate.Migrate(t.Context(), &backup, rows, nil, s.vault.Config.Revocations))
 
 		s.restart(func(c *gate.Config) {
 			c.ReadOnly = false
@@ -381,25 +378,5 @@ func TestChangeFeedKeepsItsPlaceAfterRollbackAndMigration(t *testing.T) {
 		s.equal("old receipts come again", slices.Contains(added, lastWritten[0]), false)
 		again, _, _ = s.readNews(ahead)
 		s.equal("receipts for a lost cursor", fmt.Sprint(again), fmt.Sprint(slices.Concat(lastWritten, added)))
-	})
-}
-
-// Older gates do not know subscriptions, so a shared store accepts them only after the operator has run Upgrade.
-func TestSharedStoreNeedsAnUpgradeForSubscribe(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
-		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-		t.Cleanup(func() { rows.Close() })
-
-		// The wrapper hides that the store is a local file, so the gate assumes that older gates may share it.
-		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
-		c := s.draft()
-		c.Actions = append(c.Actions, grant.Subscribe)
-		g := must(c.Sign(s.alice.Grant))
-		s.equal("has FeatureSubscribe", s.vault.Client().Has(vault.FeatureSubscribe), false)
-		s.wantReason(vault.Invalid, errOf(s.holder().Deposit(t.Context(), g)))
-
-		s.noError(s.vault.Gate.Upgrade(t.Context()))
-		s.equal("has FeatureSubscribe", s.vault.Client().Has(vault.FeatureSubscribe), true)
-		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
 	})
 }

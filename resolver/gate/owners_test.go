@@ -45,7 +45,7 @@ func (s storeScene) withoutOwners(c gate.Config) gate.Config {
 }
 
 func (s storeScene) timelineOf(g *gate.Gate) string {
-	id, _, err := g.History(s.Context())
+	id, err := g.History(s.Context())
 	s.noError(err)
 	return id
 }
@@ -110,7 +110,7 @@ func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 		w := gatetest.InBubble(t)
 		s := storeSceneIn(w, w.Stores)
 		restored := s.withNewJournal(s.configWith(noRows))
-		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil))
+		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil, gate.RestoreOptions{}))
 		s.start(restored)
 
 		timeline := s.timelineOf(s.vault.Gate)

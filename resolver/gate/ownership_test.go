@@ -69,7 +69,8 @@ func (s storeScene) configOfCopy() gate.Config {
 
 // restoreInto restores a backup into the stores of c, with the journal of c. It starts no gate.
 func (s storeScene) restoreInto(backup []byte, c gate.Config) error {
-	return errOf(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
+	return errOf(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs,
+		gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
 }
 
 // startIdleGate starts a gate that gets no requests.
@@ -225,7 +226,7 @@ func TestMigrationNeedsNoPromotion(t *testing.T) {
 		s := onMarkedDir(t)
 		c := s.configWith(noRows)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
-		must(gate.MigrateJournal(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
+		must(gate.Migrate(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
 		s.start(c)
 		s.wantWarning(s.vault.Gate, "promote", false)
 	})

@@ -90,7 +90,7 @@ func TestCustomerListsShareOnePace(t *testing.T) {
 		passports := []registry.ID{s.alice.ID}
 		for i := range 19 {
 			id := s.Passport().ID
-			s.noError(s.vault.Gate.AddPlace(t.Context(), id, "mail", fmt.Sprint("accounts/", i)))
+			s.noError(errOf(s.vault.Gate.AddPlace(t.Context(), id, "mail", fmt.Sprint("accounts/", i))))
 			passports = append(passports, id)
 		}
 
@@ -101,7 +101,7 @@ func TestCustomerListsShareOnePace(t *testing.T) {
 			return n
 		}
 		list := func() {
-			s.noError(s.vault.Gate.Customers().Each(t.Context(), func(gate.Customer) error { return nil }))
+			s.noError(s.vault.Gate.Customers().Each(t.Context(), "", func(gate.Customer) error { return nil }))
 		}
 
 		list()
@@ -146,14 +146,14 @@ func TestCustomerListHoldsOnePageAndResumes(t *testing.T) {
 		var got []registry.ID
 		enough := errors.New("enough")
 		counter.reset()
-		s.errorIs(customers.Each(t.Context(), func(c gate.Customer) error {
+		s.errorIs(customers.Each(t.Context(), "", func(c gate.Customer) error {
 			got = append(got, c.Passport)
 			return enough
 		}), enough)
 		s.atMost("rows read for the first customer", counter.read.Load(), 1010)
 
 		counter.reset()
-		s.noError(customers.EachAfter(t.Context(), got[0], func(c gate.Customer) error {
+		s.noError(customers.Each(t.Context(), got[0], func(c gate.Customer) error {
 			got = append(got, c.Passport)
 			s.equal("unchecked", c.Unchecked, true)
 			return nil
@@ -210,9 +210,6 @@ func TestInvitationsAreListedByPages(t *testing.T) {
 		s.equal("statuses", fmt.Sprint(statuses), "map[open:3000 redeemed:1500]")
 		s.atMost("rows read", counter.read.Load(), 2*n)
 		s.equal("it has paused between pages", time.Since(began) >= 200*time.Millisecond, true)
-		s.equal("oldest first", slices.IsSortedFunc(must(customers.Invitations(t.Context())), func(a, b gate.Invitation) int {
-			return a.Created.Compare(b.Created)
-		}), true)
 	})
 }
 
@@ -231,13 +228,13 @@ func TestCancelLooksUpOneInvitation(t *testing.T) {
 		s.notContains(rowsWith(counter, "zi/"), invitation.ID)
 
 		// Those of earlier releases are found too.
-		for _, i := range must(customers.Invitations(ctx)) {
+		for _, i := range s.invitations() {
 			if i.Status == "open" {
 				s.noError(customers.Cancel(ctx, i.ID))
 			} else {
 				s.wantReason(vault.Conflict, customers.Cancel(ctx, i.ID))
 			}
 		}
-		s.equal("remaining invitations", len(must(customers.Invitations(ctx))), 10)
+		s.equal("remaining invitations", len(s.invitations()), 10)
 	})
 }

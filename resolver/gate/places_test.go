@@ -352,8 +352,8 @@ func TestInvitations(t *testing.T) {
 		s.vault.Config.Invitations = true
 		s.vault.Serve(s.vault.Sibling())
 		bob := s.Passport()
-		code := must(s.vault.Gate.Invite(ctx, day))
-		late := must(s.vault.Gate.Invite(ctx, time.Minute))
+		code := s.inviteFor(day)
+		late := s.inviteFor(time.Minute)
 		s.Pass(time.Hour)
 		for _, wrong := range []string{"", "guess", late} {
 			s.wantReason(vault.InvitationNeeded, errOf(bob.At(s.vault).Place(ctx, "a", wrong)))
@@ -400,15 +400,15 @@ func TestProviderAddsBlocksAndRemovesPlaces(t *testing.T) {
 		g := s.vault.Gate
 		bob := s.Passport()
 		for range 2 {
-			s.noError(g.AddPlace(ctx, bob.ID, "old", "/people/bob/"))
+			s.noError(errOf(g.AddPlace(ctx, bob.ID, "old", "/people/bob/")))
 		}
 		s.equal("path", must(bob.At(s.vault).Place(ctx, "old", "")).Path, "people/bob")
 
 		// A path must not overlap with another place, or with the gate's own routes.
 		for _, path := range []string{"people", "people/bob", "people/bob/more", s.path, s.path + "/x", "s", "dcann/x", ".well-known"} {
-			s.wantReason(vault.Conflict, g.AddPlace(ctx, s.alice.ID, "other", path))
+			s.wantReason(vault.Conflict, errOf(g.AddPlace(ctx, s.alice.ID, "other", path)))
 		}
-		s.noError(g.AddPlace(ctx, s.alice.ID, "other", "people/bobby"))
+		s.noError(errOf(g.AddPlace(ctx, s.alice.ID, "other", "people/bobby")))
 
 		// Removing a file also removes its old versions.
 		s.noError(s.put("a.txt", "illegal"))

@@ -3,6 +3,7 @@ package gate_test
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -137,9 +138,10 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 			s.Stores(c)
 			s.Pass(2 * time.Hour)
 			if withJournal {
-				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
+				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs,
+					gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
 			} else {
-				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs))
+				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs, gate.RestoreOptions{}))
 			}
 
 			s.noError(s.start("new").Sweep(ctx))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -74,7 +75,7 @@ func TestRestorePausesUnlessJournalsAreWhole(t *testing.T) {
 			"copy of a retired one": {live: readersOf(whole), copies: readersOf(retired), states: "live"},
 		} {
 			o := gate.RestoreOptions{Journals: test.live, JournalCopies: test.copies, AcceptCopies: test.accept}
-			restored := must(gate.RestoreWith(t.Context(), bytes.NewReader(backup), s.configWith(noRows).Rows, nil, o))
+			restored := must(gate.Restore(t.Context(), bytes.NewReader(backup), s.configWith(noRows).Rows, nil, o))
 			s.equal(name+": journals", journalStates(restored), test.states)
 			s.equal(name+": paused grants", restored.Paused, test.paused)
 		}
@@ -91,7 +92,8 @@ func TestRestoreFindsShortJournalOfSibling(t *testing.T) {
 		own := s.journalAfterRevocation()
 
 		backup := bytes.NewReader(s.backup(false))
-		got := must(gate.Restore(t.Context(), backup, s.configWith(noRows).Rows, nil, readersOf(own, short)...)).Journals()
+		got := must(gate.Restore(t.Context(), backup, s.configWith(noRows).Rows, nil,
+			gate.RestoreOptions{Journals: readersOf(own, short)})).Journals()
 		want := gate.RestoredJournal{ID: strings.Fields(short)[2], State: gate.JournalShort,
 			Size: int64(len(short)), SizeAtBackup: int64(len(whole))}
 		if !slices.Contains(got, want) {
@@ -108,7 +110,9 @@ func TestMigrationRefusesShortJournal(t *testing.T) {
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
 
 		backup := bytes.NewReader(s.backup(false))
-		_, err := gate.Migrate(t.Context(), backup, s.configWith(noRows).Rows, nil, strings.NewReader(short))
+		path := filepath.Join(t.TempDir(), "revocations")
+		s.noError(os.WriteFile(path, []byte(short), 0o600))
+		_, err := gate.Migrate(t.Context(), backup, s.configWith(noRows).Rows, nil, path)
 		if err == nil || !strings.Contains(err.Error(), "bytes, but had") {
 			t.Errorf("got %v, want a refusal that names the sizes", err)
 		}

@@ -1,7 +1,6 @@
 package gate_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -21,9 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // A shape is a type of record. Its files are named SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson.
@@ -47,7 +44,6 @@ func TestShapes(t *testing.T) { withEachStore(t, checkShapes) }
 
 // checkShapes checks that a grant with shapes shows only their files. The e2e tests run it on real servers too.
 func checkShapes(s *scene) {
-	s.noError(s.vault.Gate.Upgrade(s.Context()))
 	shown := []string{"name/current.ndjson", "purchase/2026-01.amazon.ndjson", "purchase/2026-03.bank-2.ndjson"}
 
 	// These files are too old, have a malformed name, or are outside the folders of the granted shapes.
@@ -275,57 +271,20 @@ func formatOf(s *scene, rows storage.Rows) int {
 	return decodeAsLegacy[struct{ Format int }](s, rows, "!gate").Format
 }
 
-// The store stays at format 1, which earlier releases can open, until the first grant with shapes raises it to 2.
-func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
+func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		restoredFormat := func() int {
-			var backup bytes.Buffer
-			s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
-			rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-			defer rows.Close()
-			s.noError(errOf(gate.Restore(t.Context(), &backup, rows, nil)))
-			return formatOf(s, rows)
-		}
-
-		s.giveGrant(nil)
-		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), true)
-		s.equal("store format", formatOf(s, s.vault.Config.Rows), 1)
-		s.equal("restored format", restoredFormat(), 1)
 		g := s.giveGrant(limitToShapes)
-		s.equal("store format", formatOf(s, s.vault.Config.Rows), 2)
-		s.equal("restored format", restoredFormat(), 2)
 
 		s.vault.Serve(s.vault.Sibling())
 		s.wantReason(vault.NotFound, s.read(s.shopSession(g)))
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
 
-		// An earlier release would ignore the shapes, so it must see a grant that allows nothing.
+		// The stored format has the actions of such a grant outside Content.
 		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
 		s.equal("issuer", row.Content.Iss, s.alice.ID)
 		s.equal("actions", len(row.Content.Actions), 0)
-	})
-}
-
-func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
-		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-		t.Cleanup(func() { rows.Close() })
-
-		// The wrapper hides that the store is a local file, so the gate assumes that older gates may share it.
-		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
-		c := s.draft()
-		limitToShapes(&c)
-		g := must(c.Sign(s.alice.Grant))
-		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), false)
-		s.wantReason(vault.Invalid, errOf(s.holder().Deposit(t.Context(), g)))
-		s.equal("store format", formatOf(s, rows), 1)
-
-		s.noError(s.vault.Sibling().Upgrade(t.Context()))
-		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), true)
-		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
-		s.equal("store format", formatOf(s, rows), 3)
 	})
 }
 

@@ -3,6 +3,7 @@ package gate_test
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -127,7 +128,8 @@ func (s storeScene) backup(withFiles bool) []byte {
 func (s storeScene) restore(backup []byte, c gate.Config) {
 	s.Helper()
 	s.stop()
-	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
+	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs,
+		gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
 	s.start(c)
 	s.noError(s.vault.Gate.Promote(s.Context()))
 	s.noError(s.vault.Gate.Sweep(s.Context()))
@@ -179,7 +181,6 @@ func checkWrongFilesRefused(s storeScene) {
 	right := s.vault.Config
 	other := s.vault.Config
 	ctx := s.Context()
-	s.noError(s.vault.Gate.Upgrade(ctx)) // a gate on a shared store warns until then
 
 	noFiles(&other)
 	if right.Blobs != nil {
@@ -259,7 +260,7 @@ func checkAcceptLoss(s storeScene) {
 func checkStaleMigrationRefused(s storeScene) {
 	migrate := func(backup []byte, c gate.Config) error {
 		s.stop()
-		return errOf(gate.MigrateJournal(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, c.Revocations))
+		return errOf(gate.Migrate(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, c.Revocations))
 	}
 
 	writable, readOnly := s.vault.Config, s.vault.Config

@@ -178,7 +178,7 @@ func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	c := &s.vault.Config
 	c.Rows, c.Blobs = nil, nil
 	s.Stores(c)
-	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs)))
+	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{})))
 	s.vault.Serve(s.vault.Sibling())
 	s.Refresh() // assertions from before a restore are refused
 	s.noError(s.read(s.holder()))

@@ -7,20 +7,21 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // storedSecrets is what a copy of the database gives away.
 type storedSecrets struct {
-	Secret []byte // with which earlier releases sign
+	Secret []byte // the permanent key of tokens below format 3
 	Tokens []struct{ Key []byte }
 }
 
@@ -52,9 +53,10 @@ func (s *scene) wantToken(token string, status int) {
 	s.equal("HTTP status", answer.StatusCode, status)
 }
 
-func TestSingleGateRefusesPermanentSecret(t *testing.T) {
+func TestNewStoreHasNoPermanentSecret(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t, nil)
+		s := newJournalScene(t, nil)
+		s.equal("store format", formatOf(s.scene, s.rows), 3)
 		s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
 		s.wantSecret(nil, http.StatusUnauthorized)
 	})
@@ -118,7 +120,6 @@ func TestSecretEndsAtAllGates(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
 				a := s.vault.Gate
-				s.noError(a.Upgrade(t.Context()))
 				leaked := s.currentSecret()
 				b := s.start("b")
 
@@ -141,35 +142,58 @@ func TestSecretEndsAtAllGates(t *testing.T) {
 	}
 }
 
-func TestSharedStoreKeepsPermanentSecretUntilUpgrade(t *testing.T) {
+// lowerFormat stops the gate, and leaves its store as a gate with a permanent secret does. It returns that secret.
+func (s *journalScene) lowerFormat() []byte {
+	s.noError(s.vault.Gate.Close())
+	s.noError(rows.NewStore(s.rows).Update(s.Context(), rows.KeyGate, func(t *rows.Txn) error {
+		var row rows.Gate
+		t.Get(rows.KeyGate, &row)
+		t.Put(rows.KeyGate, rows.Gate{Format: rows.FormatFirst, Provider: row.Provider, Secret: row.Secret})
+		return nil
+	}))
+	return s.storedSecrets().Secret
+}
+
+func TestStartEndsPermanentSecret(t *testing.T) {
+	for name, readOnly := range map[string]bool{"writable": false, "read-only": true} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newJournalScene(t, nil)
+				history := must(s.vault.Gate.History(t.Context()))
+				permanent := s.lowerFormat()
+				rollBack := s.snapshot()
+
+				s.vault.Config.ReadOnly = readOnly
+				g := s.start("a")
+				s.equal("store format", formatOf(s.scene, s.rows), 3)
+				s.equal("the store's id", must(g.History(t.Context())), history)
+				s.equal("the store has the old secret", bytes.Equal(s.storedSecrets().Secret, permanent), false)
+				s.wantSecret(permanent, http.StatusUnauthorized)
+				s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
+				s.noError(s.read(s.holder()))
+
+				// A failover brings the old format back, and the running gate raises it again.
+				rollBack(withReconnect)
+				s.wantSecret(permanent, http.StatusUnauthorized)
+				testkit.Eventually(t, "the format is raised", func() bool { return formatOf(s.scene, s.rows) == 3 })
+			})
+		})
+	}
+}
+
+func TestFullDiskOnlyDelaysNewFormat(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
-		ctx := t.Context()
-		a := s.vault.Gate
-		b := s.start("b")
-		permanent := s.storedSecrets().Secret
-		historyBefore, _, err := b.History(ctx)
-		s.noError(err)
+		permanent := s.lowerFormat()
 
-		s.wantSecret(permanent, http.StatusOK)
-		s.contains(strings.Join(must(b.Ready(ctx)), "\n"), "dcann gate upgrade")
-		s.contains(fmt.Sprint(b.RotateSecret(ctx)), "dcann gate upgrade")
+		s.rows.full.Store(true)
+		s.start("a")
+		s.equal("store format", formatOf(s.scene, s.rows), 1)
+		s.wantSecret(permanent, http.StatusUnauthorized)
 
-		rollBack := s.snapshot()
-		s.noError(a.Upgrade(ctx))
-		s.wantSecret(permanent, http.StatusUnauthorized)
-		s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
-		s.equal("warnings", len(must(b.Ready(ctx))), 0)
-		history, _, err := b.History(ctx)
-		s.noError(err)
-		s.equal("the store's id", history, historyBefore)
-
-		// A failover loses the upgrade. The running gates repeat it.
-		rollBack(withReconnect)
-		s.wantSecret(permanent, http.StatusUnauthorized)
-		time.Sleep(6 * time.Second)
-		s.start("c")
-		s.wantSecret(permanent, http.StatusUnauthorized)
+		s.rows.full.Store(false)
+		testkit.Eventually(t, "the format is raised", func() bool { return formatOf(s.scene, s.rows) == 3 })
+		s.noError(s.read(s.holder()))
 	})
 }
 
@@ -181,10 +205,10 @@ func TestBackupHasNoSecret(t *testing.T) {
 		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
 		s.equal("the backup has the secret", bytes.Contains(backup.Bytes(), secret), false)
 
-		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-		t.Cleanup(func() { rows.Close() })
-		s.noError(errOf(gate.Restore(t.Context(), &backup, rows, nil)))
-		s.vault.Config.Rows = rows
+		restored := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		t.Cleanup(func() { restored.Close() })
+		s.noError(errOf(gate.Restore(t.Context(), &backup, restored, nil, gate.RestoreOptions{})))
+		s.vault.Config.Rows = restored
 		s.vault.Serve(s.vault.Sibling())
 		s.wantSecret(secret, http.StatusUnauthorized)
 		s.noError(s.read(s.holder()))

@@ -251,7 +251,7 @@ func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 			empty := gate.Config{}
 			s.Stores(&empty)
 			c.Rows = empty.Rows
-			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs))
+			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{}))
 		})
 
 		s.equal("first revision after the restore", overwrite(), int64(1))

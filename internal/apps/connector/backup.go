@@ -135,7 +135,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 	return b, to.Update(ctx, func(t storage.Tx) error {
 		writeErr := write(t)
 		formatErr := t.Put(keyFormat, format)
-		timelineErr := new(timelineRow).begin(t, time.Now())
+		timelineErr := new(timelineRow).begin(t)
 		markErr := t.Delete(keyRestoring)
 		return errors.Join(writeErr, formatErr, timelineErr, markErr)
 	})

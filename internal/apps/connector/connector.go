@@ -90,7 +90,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 	}
 
 	if unused {
-		if _, err := ensureTimeline(ctx, config.Rows, time.Now()); err != nil {
+		if _, err := Timeline(ctx, config.Rows); err != nil {
 			c.Close()
 			return nil, err
 		}

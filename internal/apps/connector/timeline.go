@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -17,18 +16,12 @@ const keyTimeline = "history"
 
 // timelineRow distinguishes a store from the company's other stores, so that its backups do not expire theirs.
 type timelineRow struct {
-	ID    string    `json:"id"`             // random
-	Began time.Time `json:"began,omitzero"` // zero in a store that an earlier release has created
+	ID string `json:"id"` // random
 }
 
-// Timeline returns the timeline of an open connector's store. For a store from an earlier release, the first call
-// creates it.
+// Timeline returns the timeline of an open connector's store, and creates it if there is none. It writes nothing otherwise, so it
+// works on a full disk or a read-only database.
 func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
-	return ensureTimeline(ctx, rows, time.Time{})
-}
-
-// ensureTimeline writes only if the store has no timeline, so it works on a full disk or a read-only database.
-func ensureTimeline(ctx context.Context, rows storage.Rows, began time.Time) (lastbackup.Timeline, error) {
 	var row timelineRow
 	err := rows.View(ctx, row.read)
 	if errors.Is(err, storage.ErrNotFound) {
@@ -42,13 +35,13 @@ func ensureTimeline(ctx context.Context, rows storage.Rows, began time.Time) (la
 			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first
 				return err
 			}
-			return row.begin(t, began)
+			return row.begin(t)
 		})
 	}
 	if err != nil {
 		return lastbackup.Timeline{}, err
 	}
-	return lastbackup.NewTimeline(row.ID, row.Began), nil
+	return lastbackup.NewTimeline(row.ID), nil
 }
 
 func (row *timelineRow) read(r storage.Reader) error {
@@ -60,8 +53,8 @@ func (row *timelineRow) read(r storage.Reader) error {
 }
 
 // begin makes row a new timeline, and stores it.
-func (row *timelineRow) begin(t storage.Tx, began time.Time) error {
-	*row = timelineRow{ID: rand.Text(), Began: began.UTC()}
+func (row *timelineRow) begin(t storage.Tx) error {
+	*row = timelineRow{ID: rand.Text()}
 	value, err := json.Marshal(row)
 	if err != nil {
 		return err

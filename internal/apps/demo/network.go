@@ -223,7 +223,7 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 	}
 
 	s.tell("A node answers only for its own country. The resolver proves both records, and has the endpoint.")
-	return s.resolved(ctx, newVaultURL+"s/b0b/", "strands.id", "strands.endpoint", "proof")
+	return s.resolved(ctx, newVaultURL+"s/b0b/", "strands.id", "strands.endpoints", "proof")
 }
 
 func (s *story) countryIsCutOff(ctx context.Context) error {
@@ -281,7 +281,7 @@ func (s *story) passportMoves(ctx context.Context) error {
 	}
 
 	s.tell("His identifier is the same, and his strand is still accepted. The log of xz proves it now.")
-	if err := s.resolved(ctx, `/`+string(s.country)+`"`, "id", "strands.id", "strands.endpoint", "proof"); err != nil {
+	if err := s.resolved(ctx, `/`+string(s.country)+`"`, "id", "strands.id", "strands.endpoints", "proof"); err != nil {
 		return err
 	}
 	return s.expect(bytes.Contains(s.last, []byte(newVaultURL)), "the endpoint after the move")

@@ -20,8 +20,7 @@
 //
 // A place is a strand's folder at one vault. A successor is a grant that
 // replaces another. An ending receipt is a gate's signed record that a grant
-// has ended. An older gate runs a release that lacks the feature in question.
-// An upstream server is external storage behind a gate.
+// has ended. An upstream server is external storage behind a gate.
 //
 // The subpackages need no opened passport. lifecycle has the rules for a grant's status and its successors.
 //
@@ -31,7 +30,7 @@
 //	grants/NAME.json   a grant with its receipts and its company's name; NAME.unreadable if a newer release has signed it
 //	unanswered/        a file for each grant that was sent, until its result has been reported
 //	gates.json         the providers whose gates have responded
-//	moves/ID.json      a moving strand's two folders and the copied files; an older gate stores neither
+//	moves/ID.json      a moving strand's two folders and the copied files
 //	left.json          the folders that strands have left in a move from a copy
 //	copy.json          the last export, and hashes of the names of files deleted on this device
 //	undeletes/         a file for each restore of a single version, until the gate has responded

@@ -107,7 +107,7 @@ func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 		}
 
 		return slices.ContainsFunc(trash[s.ID][f.Name], func(d Deleted) bool {
-			if d.SHA256 == "" { // an older gate reports no digest
+			if d.SHA256 == "" { // a file at an upstream has no digest
 				return d.Size == f.Size && !d.Deleted.Deleted.Before(made)
 			}
 			return d.SHA256 == f.SHA256 && !d.Deleted.Deleted.Before(f.Stored)

@@ -40,7 +40,6 @@ type copier struct {
 	trash    map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
 	damaged  []string                   // the source's files that could not be copied
 	withheld []string                   // source files whose copies have disappeared, and were not copied again
-	bytes    int64                      // total size of the source's files
 	lossy    bool                       // the source may have lost files, so the target may have the only remaining copy
 }
 
@@ -70,7 +69,6 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.trash = nil
 	c.damaged = nil
 	c.withheld = nil
-	c.bytes = 0
 
 	files, err := c.source.files(ctx)
 	if err != nil {
@@ -115,7 +113,6 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 		bring = c.after
 	}
 	for _, f := range files {
-		c.bytes += f.Size
 		switch did, err := bring(ctx, f); {
 		case c.source.lost(ctx, err, f, files):
 			c.damaged = append(c.damaged, f.Name)

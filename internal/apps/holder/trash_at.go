@@ -74,7 +74,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 }
 
 // versionAt returns the last version stored at or before the time at. versions must have been deleted after that time.
-// For an older gate, which does not report Stored, it returns the first version.
+// If the gate does not report Stored, it returns the first version.
 func versionAt(at time.Time, versions []Deleted) (best Deleted, ok bool) {
 	for _, d := range versions {
 		if !d.Stored.After(at) && (!ok || d.Stored.After(best.Stored)) {

@@ -183,18 +183,6 @@ func checkCaching(t *testing.T, h *Host) {
 		}
 	}
 
-	for _, path := range []string{"/page/screens/help.js", "/registry/client/js/zip.js"} {
-		answer := get(h, LocalName+path, "Sec-Fetch-Site", "same-origin")
-		if !bytes.Equal(answer.Body.Bytes(), reloader.text) || answer.Header().Get("Cache-Control") != "no-cache" {
-			t.Errorf("a tab of an earlier release gets for %s: %v %.100s, want the reloader with no-cache", path, answer.Header(), answer.Body)
-		}
-	}
-
-	if answer := get(h, LocalName+"/registry/client/js/zip.js"); !strings.Contains(answer.Body.String(), "function readZip") ||
-		answer.Header().Get("Cache-Control") != "no-cache" {
-		t.Errorf("a program gets for the client: %v %.100s, want the module with no-cache", answer.Header(), answer.Body)
-	}
-
 	dirs := map[string]bool{}
 	for _, texts := range []map[string][]byte{{"/a.js": {1}}, {"/a.js": {2}}, {"/b.js": {1}}, {"/a.js": {1}, "/a.css": {}}} {
 		dirs[releaseDir(texts)] = true

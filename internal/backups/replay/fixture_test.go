@@ -61,7 +61,9 @@ func newHistory(t *testing.T) *history {
 	policy.Iat = timeOf(1).Unix()
 	signed, err := policy.Sign(signer)
 	check(t, err)
-	proposal, _, err := store.CheckPolicy([]byte(signed.Compact()))
+	parsed, err := registry.ParseSignedPolicy([]byte(signed.Compact()))
+	check(t, err)
+	proposal, _, err := store.Check(parsed, 0)
 	check(t, err)
 	h.apply(t, store, proposal)
 

@@ -16,7 +16,7 @@ import (
 // TimelineOf returns the timeline ID in the names of an incarnation's files. See archive.ChangesHeader.Incarnation.
 func TimelineOf(incarnation string) string {
 	name, _ := hex.DecodeString(incarnation) // invalid hex gives an ID that matches no registry
-	return lastbackup.NewTimeline(string(name), time.Time{}).ID
+	return lastbackup.NewTimeline(string(name)).ID
 }
 
 // PresentTimeline returns the ID of a state's own timeline.

@@ -85,7 +85,6 @@ func (s *site) startGate(flags string) fault {
 	s.provider = s.register("http://localhost:" + port + "/")
 	s.serve(monitor, "gate --provider %s --sign-key sign.pem --data gate --http 127.0.0.1:%s --monitor %s --refresh 1s "+
 		"--min-free 1MiB %s", s.provider, port, monitor, flags)
-	s.run("gate upgrade --data gate") // a gate on PostgreSQL warns until then
 	noWarning := func() error { return expect("200 ok\n$", readyz(monitor)) }
 	testkit.Until(s.t, noWarning)
 

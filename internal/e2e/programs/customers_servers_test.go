@@ -102,7 +102,6 @@ func (c *crowd) startGate(node, database string) {
 	c.appendTo(c.gate.config, fmt.Sprintf("provider: %s\nsign-key: sign.pem\ntrust: trust.txt\nregistry: %s\ndata: gate\nstore: %q",
 		c.provider, node, database))
 	c.gate.start()
-	proc.Output(c.b, c.gate.operator("upgrade"))
 
 	record := &registry.Record{Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}}
 	c.retry(func() (err error) {

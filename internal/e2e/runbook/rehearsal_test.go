@@ -53,7 +53,6 @@ func startProduction(t *testing.T) *production {
 	p.Save("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
 		"\nstore: "+p.databases[0])
 	p.Gate = p.StartGate("--config gate.yaml")
-	p.Run("gate upgrade --config gate.yaml") // a shared store needs it for the connector's grants
 
 	p.connector = p.StartConnector()
 	p.customers = p.Customers(p.connector.API)

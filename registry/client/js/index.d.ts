@@ -193,9 +193,9 @@ export function verifyHistory(
 export interface ShownStrand extends Strand {
   digest: string
   accepted: boolean
-  /** A string, or an array while the provider has several URLs. Prefer endpoints. */
+  /** @deprecated Use endpoints. */
   endpoint?: string | string[]
-  /** Absent if the strand is withheld, or the server is older than 0.17.0. */
+  /** Absent if the strand is withheld. */
   endpoints?: string[]
   withheld?: string
 }

@@ -52,8 +52,7 @@ type Reconnector interface {
 	Epoch() uint64
 }
 
-// Exclusive is a Rows that only one process can have open. No gate of an earlier release can be using such a store, so a
-// gate raises its format version automatically.
+// Exclusive is a Rows that only one process can have open, so no other gate shares it.
 type Exclusive interface{ Exclusive() }
 
 // Wiper is a Rows whose file keeps old values until Wipe overwrites them.

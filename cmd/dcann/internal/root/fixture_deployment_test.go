@@ -82,11 +82,12 @@ func (d *deployment) setStatus(id registry.ID, status string) {
 
 // testVault is a real gate whose requests a test can intercept.
 type testVault struct {
-	id, url     string
-	config      gate.Config
-	gate        atomic.Pointer[gate.Gate]
-	legacy      atomic.Bool // it answers as the gate of a release that lists no features
-	interceptor atomic.Pointer[interceptor]
+	id, url        string
+	config         gate.Config
+	gate           atomic.Pointer[gate.Gate]
+	hiddenFeature  atomic.Pointer[vault.Feature]
+	droppedMembers atomic.Pointer[[]string]
+	interceptor    atomic.Pointer[interceptor]
 }
 
 // intercept sends all further requests through handle. nil restores normal service.
@@ -106,10 +107,7 @@ func (d *deployment) addVault(name string) *testVault {
 func (d *deployment) addVaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
 	v := new(testVault)
 	server := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var backend http.Handler = v.gate.Load()
-		if v.legacy.Load() {
-			backend = asLegacyGate(backend)
-		}
+		var backend http.Handler = http.HandlerFunc(v.serveGate)
 		if handle := v.interceptor.Load(); handle != nil {
 			(*handle)(w, r, backend)
 			return

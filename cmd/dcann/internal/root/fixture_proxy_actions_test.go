@@ -368,7 +368,6 @@ var providerActions = actionTable{
 	"gate file orphans":    idempotentProviderAction("file", "orphans", "-o", "json"),
 	"gate promote":         idempotentProviderAction("promote", "--yes"),
 	"gate rotate-secret":   idempotentProviderAction("rotate-secret"),
-	"gate upgrade":         idempotentProviderAction("upgrade"),
 	"gate customer show":   func(f *proxyFixture) action { return f.providerAction("customer", "show", f.anyCustomer().id) },
 	"gate customer set": func(f *proxyFixture) action {
 		c := f.anyCustomer()

@@ -27,10 +27,9 @@ import (
 // expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
 // of all grants, in alphabetical order.
 
-// A current gate refuses the late upload, because the place is frozen. A legacy gate accepts it, so the move must copy
-// it.
+// The gate refuses the late upload, because the place is frozen.
 func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
-	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+	withTwoDevices(t, func(d *twoDevices) {
 		session := d.laptop.session(d, d.oldVault)
 		var refused error
 		d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() {
@@ -39,11 +38,8 @@ func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 		})
 
 		d.laptop.mustRun(d.moveArgs()...)
-		if refused == nil {
-			d.phone.expectStdout("precious", "vault", "get", "purchases/late")
-		}
-		if (refused == nil) != d.oldVault.legacy.Load() || d.countPlaces(d.oldVault) != 0 {
-			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal only at a current gate, and no place",
+		if refused == nil || d.countPlaces(d.oldVault) != 0 {
+			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal, and no place",
 				refused, d.countPlaces(d.oldVault))
 		}
 	})
@@ -146,11 +142,11 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.oldVault.legacy.Store(true) // so that neither gate notes the move
-		d.newVault.legacy.Store(true)
+		d.oldVault.dropFromPlaceRequests("to", "freeze") // so that neither gate notes the move
+		d.newVault.dropFromPlaceRequests("from")
 		d.interruptAfterDeposit(d.moveArgs()...)
-		d.oldVault.legacy.Store(false)
-		d.newVault.legacy.Store(false)
+		d.oldVault.dropFromPlaceRequests()
+		d.newVault.dropFromPlaceRequests()
 
 		// Strip the members that older wallets did not write.
 		var note map[string]any
@@ -209,21 +205,16 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 }
 
 func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
-	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+	withTwoDevices(t, func(d *twoDevices) {
 		d.laptop.interruptMoveWhileCopying(d.newVault)
 		d.phone.upload("purchases/z", "later")
 
 		cancel := []string{"strand", "move", "purchases", "--cancel"}
-		if d.oldVault.legacy.Load() { // only the laptop knows
-			d.laptop.expectStdoutContains("copying", "strand", "move", "--list")
-			cancel = append(cancel, "--to", d.newVault.id, "--yes")
-		} else {
-			d.phone.expectExit(program.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
-		}
+		d.phone.expectExit(program.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
 
 		d.phone.expectExit(program.ExitOK, "cancelled 1 move", cancel...)
 		_, _, output := d.laptop.run(d.t.Context(), "vault", "ls", "purchases")
-		if output != "" && !d.oldVault.legacy.Load() {
+		if output != "" {
 			d.t.Errorf("the laptop still says: %s: expected no warning", output)
 		}
 
@@ -251,7 +242,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
 		second := d.addVault("Second Vault")
-		first.legacy.Store(true) // it cannot freeze a place
+		first.dropFromPlaceRequests("freeze") // as if another device had ended the freeze
 		p, _ := d.addHolder(first)
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 			p.upload("purchases/"+name, "first")

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"testing"
 
@@ -114,14 +113,10 @@ func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 
 // Once the holder has abandoned the old place, neither a repeat of the move nor a later move may delete it.
 func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
-	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+	withTwoDevices(t, func(d *twoDevices) {
 		d.interruptAfterDeposit(d.moveArgs()...)
-		if d.oldVault.legacy.Load() { // as earlier releases advise
-			d.check(os.Remove(d.laptop.file("wallet/moves/purchases.json")))
-		} else {
-			d.oldVault.intercept(badGateway)
-			d.laptop.mustRun(append(d.moveArgs(), "--abandon")...)
-		}
+		d.oldVault.intercept(badGateway)
+		d.laptop.mustRun(append(d.moveArgs(), "--abandon")...)
 
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(program.ExitOK, "", d.moveArgs()...)
@@ -164,12 +159,12 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	})
 }
 
-// A legacy gate answers 500 both for a damaged file and for an outage. If every read fails, the move assumes an outage. If
+// A gate without digests answers 500 both for a damaged file and for an outage. If every read fails, the move assumes an outage. If
 // only one fails, it reports that file as damaged.
-func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
+func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.oldVault.legacy.Store(true)
+		d.oldVault.hideFeature(vault.FeatureDigests)
 
 		d.laptop.upload("purchases/0-missing", "missing")
 		failReads := func(name string) {

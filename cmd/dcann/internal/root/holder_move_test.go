@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
@@ -13,7 +14,7 @@ import (
 // expectShopReads takes the content that the shop must get, or the reason for its refusal.
 
 func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
-	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+	withTwoDevices(t, func(d *twoDevices) {
 		d.laptop.upload("purchases/deleted", "old")
 		d.laptop.mustRun("vault", "rm", "purchases/deleted")
 		d.newVault.beforeRequest(http.MethodPut, "/2026.json", func() { d.phone.upload("purchases/during", "phone") })
@@ -24,13 +25,8 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.phone.expectStdoutContains("leaving", "strand", "move", "--list")
 		d.phone.expectExit(program.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
 
-		finish := d.moveArgs()
-		if d.oldVault.legacy.Load() { // only the laptop knows
-			finish = append(finish, "--finish")
-		} else {
-			d.phone.expectExit(program.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.oldVault.id)
-		}
-		d.phone.expectExit(program.ExitOK, "1 grant went along", finish...)
+		d.phone.expectExit(program.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.oldVault.id)
+		d.phone.expectExit(program.ExitOK, "1 grant went along", d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
 		d.phone.expectStdout("phone", "vault", "get", "purchases/during")
 		d.laptop.expectStdout("", "strand", "move", "--list")
@@ -70,5 +66,17 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 			}
 		}
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+	})
+}
+
+func TestMoveIsRefusedAtGateWithoutMoves(t *testing.T) {
+	withTwoDevices(t, func(d *twoDevices) {
+		for _, v := range []*testVault{d.oldVault, d.newVault} {
+			v.hideFeature(vault.FeatureMoves)
+			d.laptop.expectExit(program.ExitRefused, "does not support moves", d.moveArgs()...)
+			v.hideFeature("")
+		}
+		d.expectPlaces(d.newVault, 0)
+		d.phone.upload("purchases/later", "still writable")
 	})
 }

@@ -46,7 +46,6 @@ func TestPassportCommandsWithKeyFiles(t *testing.T) {
 		"a withheld strand is no decoy": testWithheldStrandSurvives,
 		"warns of removals":             testRemovalWarnings,
 		"signs without a network":       testOfflineSigning,
-		"reads from an older node":      testReadFromOlderNode,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -93,7 +93,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 
 		// Restore the backup into empty stores.
 		d.newStores(v)
-		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
+		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs, gate.RestoreOptions{})
 		d.check(err)
 		d.start(v)
 		<-nextSecond // a second deposit then has another receipt

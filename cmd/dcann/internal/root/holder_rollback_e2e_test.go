@@ -117,28 +117,23 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 
 // An upload during passport close must either be refused, or be in the final export.
 func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
-	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+	withTwoDevices(t, func(d *twoDevices) {
 		closeArgs := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}
 
-		if d.oldVault.legacy.Load() { // a legacy gate cannot freeze the place, so the wallet must notice the upload
-			d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() { d.phone.expectExit(program.ExitOK, "", put...) })
-			d.laptop.expectExit(program.ExitUnavailable, "has changed since the copy", closeArgs...)
-		} else {
-			// A close that fails while it exports leaves the strand writable.
-			d.oldVault.failRequests(http.MethodGet, "/2026.json")
-			d.laptop.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
-			d.phone.upload("purchases/between", "between")
+		// A close that fails while it exports leaves the strand writable.
+		d.oldVault.failRequests(http.MethodGet, "/2026.json")
+		d.laptop.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
+		d.phone.upload("purchases/between", "between")
 
-			// A close that fails while it deletes leaves the strand frozen, until the holder cancels it.
-			d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
-			d.laptop.expectExit(program.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
-			d.oldVault.intercept(nil)
-			d.phone.expectExit(program.ExitRefused, "is being closed", put...)
-			d.phone.expectStdout("", "strand", "move", "--list")
-			d.phone.expectExit(program.ExitOK, "accepts writes again", "strand", "move", "--cancel", "purchases")
-			d.phone.mustRun(put...)
-		}
+		// A close that fails while it deletes leaves the strand frozen, until the holder cancels it.
+		d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
+		d.laptop.expectExit(program.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
+		d.oldVault.intercept(nil)
+		d.phone.expectExit(program.ExitRefused, "is being closed", put...)
+		d.phone.expectStdout("", "strand", "move", "--list")
+		d.phone.expectExit(program.ExitOK, "accepts writes again", "strand", "move", "--cancel", "purchases")
+		d.phone.mustRun(put...)
 
 		d.laptop.mustRun(closeArgs...)
 		if saved := d.unzip(d.laptop.file("last.zip")); saved["purchases/late"] != "late" {
@@ -149,7 +144,7 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 
 // undelete swaps a file with its previous version. A retry after a lost response must not swap it back.
 func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
-	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+	withTwoDevices(t, func(d *twoDevices) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}
 		has := func(content string) {
 			d.t.Helper()
@@ -174,12 +169,11 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	})
 }
 
-// At a legacy gate that keeps no versions, undelete would destroy the current file. The holder must delete that first.
-func TestUndeleteOverwritesNoFileAtLegacyGate(t *testing.T) {
+// At a gate that keeps no versions, undelete would destroy the current file. The holder must delete that first.
+func TestUndeleteOverwritesNoFileAtGateWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useWebDAVUpstream(d.newVault)
-		d.newVault.legacy.Store(true)
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)
 

@@ -5,11 +5,12 @@ import (
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
-// A shape is a type of record, such as purchase. A legacy gate cannot limit a grant to shapes, so the wallet must
+// A shape is a type of record, such as purchase. If a gate cannot limit a grant to shapes, the wallet must
 // neither deposit such a grant there nor move one there.
-func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
+func TestGrantWithShapesIsRefusedAtGateWithoutFeature(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		old := d.addVault("Old Vault")
@@ -22,37 +23,36 @@ func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 			a.Since = "2026-01"
 		})
 
-		// The approval fails at a legacy gate, which is one of an earlier release, and works at a current one.
-		old.legacy.Store(true)
+		old.hideFeature(vault.FeatureShapes)
 		p.expectExit(program.ExitRefused, "Old Vault cannot limit a grant", "grant", "approve", "--yes", link)
 
-		old.legacy.Store(false)
+		old.hideFeature("")
 		p.upload("purchases/later/current.ndjson", "{}")
 		p.expectExit(program.ExitOK, "1 file of later, a shape that this wallet does not know", "grant", "approve", "--yes", link)
 
 		// The same holds for a move.
 		move := []string{"strand", "move", "purchases", "--to", next.id, "--yes"}
-		next.legacy.Store(true)
+		next.hideFeature(vault.FeatureShapes)
 		p.expectExit(program.ExitRefused, "Next Vault cannot limit a grant", move...)
 		p.expectGrants("live")
 
-		next.legacy.Store(false)
+		next.hideFeature("")
 		p.mustRun(move...)
 		p.expectGrants("live", "replaced")
 	})
 }
 
-func TestSubscriptionIsRefusedAtLegacyGate(t *testing.T) {
+func TestSubscriptionIsRefusedAtGateWithoutFeature(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		old := d.addVault("Old Vault")
 		p, _ := d.addHolder(old)
 		link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Subscribe} })
 
-		old.legacy.Store(true)
+		old.hideFeature(vault.FeatureSubscribe)
 		p.expectExit(program.ExitRefused, "Old Vault cannot tell a company of changes", "grant", "approve", "--yes", link)
 
-		old.legacy.Store(false)
+		old.hideFeature("")
 		p.expectExit(program.ExitOK, "They are told whenever this data changes", "grant", "approve", "--yes", link)
 	})
 }

@@ -91,7 +91,8 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 		phone.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
 		d.check(old.gate.Load().Close())
 		d.restartEmpty(old, func(c *gate.Config) {
-			_, err := gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewBufferString(textOf(c.Revocations)))
+			_, err := gate.Restore(t.Context(), &backup, c.Rows, c.Blobs,
+				gate.RestoreOptions{Journals: []io.Reader{bytes.NewBufferString(textOf(c.Revocations))}})
 			d.check(err)
 		})
 

@@ -3,6 +3,7 @@ package root
 import (
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -82,16 +83,18 @@ func TestRevocationLacksOnlyItsReceipt(t *testing.T) {
 	})
 }
 
-// During a rolling upgrade, a current gate may serve the discovery document, and a legacy gate all other requests.
-func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
+// A proxy may strip the gate's header from some routes only.
+func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			answer := httptest.NewRecorder()
+			backend.ServeHTTP(answer, r)
 			if r.URL.Path != vault.WellKnown {
-				backend = asLegacyGate(backend)
+				answer.Header().Del(vault.HeaderGate)
 			}
-			backend.ServeHTTP(w, r)
+			sendWithBody(w, answer, answer.Body.Bytes())
 		})
 
 		p, _ := d.addHolder(v)

@@ -72,13 +72,10 @@ func TestHealthOfAllNodes(t *testing.T) {
 		const dead = "http://127.0.0.1:1"
 
 		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", program.ExitOK,
-			`^URL +READY +ROLE +VERSION +LAG +DETAILS$`, "^"+good+" +yes( +-){3} +-$", "/proxy +yes( +-){3} +no witness; little disk$")
-		expectOutput(t, nil, "health -o json "+good+" "+warning, program.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
+			`^URL +READY +ROLE +VERSION +LAG +DETAILS$`, "^"+good+" +yes( +-){3} +-$", "/proxy +yes( +-){3} +ok, but no witness; and little disk$")
+		expectOutput(t, nil, "health -o json "+good+" "+warning, program.ExitOK, `"warnings": \[\]`, `^ +"ok, but no witness`)
 		expectOutput(t, nil, "health", program.ExitUsage, "expects the URL of a server")
 		expectOutput(t, nil, "health --registry "+good, program.ExitOK, " +yes( +-){3} +-$")
-		for _, text := range []string{"ok, but one, but two", "ok\nwarning: one\nwarning: two"} {
-			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), program.ExitOK, " +yes( +-){3} +one; two$")
-		}
 		expectOutput(t, nil, "health "+good+",127.0.0.1:1", program.ExitUsage, "expected the URL")
 
 		withPassword := strings.Replace(good, "//", "//user:secret@", 1)

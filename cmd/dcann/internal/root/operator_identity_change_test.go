@@ -200,13 +200,6 @@ func TestSubmitRefusesHopelessApprovalBeforeItWaits(t *testing.T) {
 		rogue.Must(0, f.Sign(former, time.Now()))
 		p.writeFile("former.signed", string(f.Bytes()))
 		p.runLine("submit ./former.signed").expect(program.ExitRefused, "not an accreditation key of the policy in force", "!waiting until")
-
-		// The node answers as it does for a route that it lacks.
-		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
-			r.URL.Path = "/v1/unknown"
-			registry.ServeHTTP(w, r)
-		})
-		p.runLine("submit ./update.signed").expect(program.ExitRefused, "upgrade the nodes first", "!waiting until")
 	})
 }
 

@@ -58,7 +58,6 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	f.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
 
 	f.start("--store", store)
-	f.expectGate(program.ExitOK, "newest format", "upgrade")
 	f.check(os.Remove(f.dataFile("gate.db")))
 	c.expectShopRead(kept, "") // no refusal: the read succeeds
 	c.expectShopRead(revoked, grant.Revoked)

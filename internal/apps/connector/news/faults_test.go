@@ -181,7 +181,7 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 		// Restore the backup into empty stores. Sibling starts a new gate on them.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
-		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
+		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
 		s.vault.Serve(s.vault.Sibling())
 		s.notify(s.vault.ID)
 		if got := s.expectEvents(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {

@@ -118,7 +118,7 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 	s.vault.Config.Rows = nil
 	s.vault.Config.Blobs = nil
 	s.Stores(&s.vault.Config)
-	rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
+	rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
 	s.vault.Gate = s.vault.Sibling()
 	s.vault.Serve(s.vault.Gate)
 

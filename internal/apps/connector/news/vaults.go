@@ -157,7 +157,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 }
 
 func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (_ customers.News, more bool, _ error) {
-	page, err := v.config.Company.ChangesWithShortRewind(ctx, provider, after)
+	page, err := v.config.Company.Changes(ctx, provider, after)
 	if err != nil {
 		return customers.News{}, false, err
 	}

@@ -286,19 +286,15 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   assert.deepEqual(await files(), { 'a.txt': 'first' })
 })
 
-// JOURNEY_EARLIER_GATE names the dcann binary of a release whose gate announces no features. Without it, the present
-// gate's features are hidden from the page.
-test('she moves to and from an earlier gate, and finishes a move that an earlier wallet has left', async (t) => {
+test('a gate without moves is refused, and a move that an earlier wallet has left is finished', async () => {
   const phone = await newPhone()
-  const earlierBinary = process.env.JOURNEY_EARLIER_GATE
-  if (earlierBinary) {
-    await withOtherGate(t, 'earlier', (command) => command.with(0, earlierBinary))
-  } else {
-    await phone.page.route(`${testbed.vault2.url}/.well-known/*`, async (route) => {
-      const response = await route.fetch()
-      await route.fulfill({ response, json: { ...(await response.json()), dcann_features: undefined } })
-    })
-  }
+  let hidden = ['shapes', 'moves']
+  await phone.page.route(`${testbed.vault2.url}/.well-known/*`, async (route) => {
+    const response = await route.fetch()
+    const metadata = await response.json()
+    const features = metadata.dcann_features.filter((feature) => !hidden.includes(feature))
+    await route.fulfill({ response, json: { ...metadata, dcann_features: features } })
+  })
 
   const { id, put, files } = await setUpWithTerminal(phone, 'earlier')
   await put('a.txt', 'first')
@@ -308,9 +304,15 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await grantOne(phone, { detail: { shapes: ['purchase'] } })
 
   await chooseVault(phone, 'Vault Two')
-  await waitForText(phone, msg('moveVault.earlier', { to: 'Vault Two' }))
+  await press(phone, msg('moveVault.go'))
+  await waitForError(phone, msg('error.move.unsupported'))
+
+  hidden = ['shapes']
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await chooseVault(phone, 'Vault Two')
   await waitForText(phone, msgLike('moveVault.shaped', { to: 'Vault Two' }))
-  await checkScreen(phone.page, 'move-earlier')
+  await checkScreen(phone.page, 'move-without-shapes')
   await phone.page.route(`${testbed.vault2.url}/dcann/grants`, (route) => route.abort(), { times: 1 })
   await press(phone, msg('moveVault.go'))
   await waitForError(phone, msg('error.gate.unreachable'))
@@ -340,29 +342,4 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault One' }))
   await assert.rejects(openAsGrantee(grant), { reason: 'replaced' })
   assert.deepEqual(await files(), { 'a.txt': 'changed after the swap', 'b.txt': 'second' })
-
-  // The earlier gate cannot block writes to a folder, so an upload ends between the last comparison and the deletion.
-  await chooseVault(phone, 'Vault One')
-  const endUpload = await slowUpload(phone, testbed.vault2, 'slow.txt')
-  await phone.page.route(
-    `${testbed.vault2.url}/dcann/places/purchases?*`,
-    async (route) => {
-      assert.equal(await endUpload(), 201)
-      await route.continue()
-    },
-    { times: 1 },
-  )
-
-  await press(phone, msg('moveVault.go'))
-  await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault Two' }))
-  assert.deepEqual(await files(), { 'a.txt': 'changed after the swap', 'b.txt': 'second', 'slow.txt': 'slow' })
-
-  await visit(phone, '#/deleted', msg('deleted.title'))
-  await phone.page
-    .getByRole('listitem')
-    .filter({ hasText: 'Vault Two' })
-    .getByRole('button', { name: rowButton('deleted.back', 'a.txt') })
-    .click()
-  await phone.page.getByText(msg('deleted.done', { name: 'a.txt' })).waitFor()
-  assert.equal((await files())['a.txt'], 'first')
 })

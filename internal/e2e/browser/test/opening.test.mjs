@@ -154,15 +154,16 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
   await addFolder(phone, 'Kept')
   await phone.page.unrouteAll({ behavior: 'wait' })
 
-  // The earlier modules are gone now, so the next screen reloads the tab into the present release.
-  await visit(phone, '#/history', msg('welcome.back'))
+  await phone.page.goto(`${testbed.wallet.url}/#/history`)
+  await phone.page.reload()
+  await waitForScreen(phone, msg('welcome.back'))
   phone.requests.length = 0 // those of the earlier release
   await unlockWallet(phone)
   await waitForScreen(phone, msg('history.title'))
   await visit(phone, '#/data', msg('tab.data'))
   await waitForText(phone, 'Kept')
 
-  // Simulate another upgrade: modules answer 404 once, so the tab reloads, locked, at the same route.
+  // Simulate an upgrade: modules answer 404 once, so the tab reloads, locked, at the same route.
   await phone.page.route('**/files/**', (route) => route.fulfill({ status: 404 }), { times: 1 })
   await phone.page.route('**/ui/upgrade.js', (route) => route.fulfill({ status: 404 }), { times: 1 })
   await visit(phone, '#/help', msg('help'))

@@ -6,12 +6,7 @@ DcannDown: {at: 3, fires: [up 1 0 0 0], quiet: [up 1 1 0 0, 'up{job="other"} 0x3
 DcannNotReady: {at: 3, fires: [dcann_node_ready 1 0 0 0, dcann_ready 1 0 0 0], quiet: [dcann_node_ready 0 1 0 0 & dcann_ready 1x3]}
 DcannWarning: {at: 30, fires: [dcann_warning 1x30], quiet: [dcann_warning 0 1x29]}
 DcannDiskFillsUp: {at: 5, fires: [dcann_disk_free_bytes 1000000000x5], quiet: [dcann_disk_free_bytes 1100000000x5]}
-DcannCertificateExpires:
-  at: 1
-  fires: [dcann_certificate_expiry_timestamp_seconds 1200000x1, dcann_certificate_warning 1x1]
-  quiet:
-    - dcann_certificate_expiry_timestamp_seconds 1300000x1
-    - dcann_certificate_expiry_timestamp_seconds 600000x1 & dcann_certificate_warning 0x1
+DcannCertificateExpires: {at: 1, fires: [dcann_certificate_warning 1x1], quiet: [dcann_certificate_warning 0x1]}
 DcannSplitBrain: {at: 1, fires: [dcann_split_brain 0 1], quiet: [dcann_split_brain 1 0]}
 DcannBackupOld:
   at: 1815

@@ -16,7 +16,7 @@ func TestChooseSuccessor(t *testing.T) {
 	slowDisk := health.Faults{health.NewFault(wire.AbilityStore, wire.Impaired, "slow")}
 	healthy := candidate{name: "healthy", caughtUp: true}
 	behind := candidate{name: "behind"}
-	older := candidate{name: "older", caughtUp: true, penalty: health.RankUnknown} // an older release reports no health
+	other := candidate{name: "other", caughtUp: true}
 	slow := candidate{name: "slow", caughtUp: true, faults: slowDisk}
 	recovered := candidate{name: "recovered", caughtUp: true, faults: slowDisk, recovered: true}
 	fastClock := candidate{name: "fast", caughtUp: true, clockAhead: time.Minute}
@@ -30,11 +30,7 @@ func TestChooseSuccessor(t *testing.T) {
 		accept      filter
 		want        choice
 	}{
-		{name: "the healthiest", answered: []candidate{slow, older, healthy}, accept: anyVoter, want: choice{successor: "healthy"}},
-		{
-			name:     "an older release before a fault",
-			answered: []candidate{slow, older}, accept: anyVoter, want: choice{successor: "older"},
-		},
+		{name: "the healthiest", answered: []candidate{slow, healthy}, accept: anyVoter, want: choice{successor: "healthy"}},
 		{
 			name:     "a slow disk before a wrong clock",
 			answered: []candidate{fastClock, slow}, accept: anyVoter, want: choice{successor: "slow"},
@@ -53,8 +49,8 @@ func TestChooseSuccessor(t *testing.T) {
 		},
 		{
 			name:     "the requested voter",
-			answered: []candidate{healthy, older}, accept: requestedFilter("older", 0),
-			want: choice{successor: "older"},
+			answered: []candidate{healthy, other}, accept: requestedFilter("other", 0),
+			want: choice{successor: "other"},
 		},
 		{
 			name:     "the requested voter is down",

@@ -172,5 +172,5 @@ func (c *Compactor) Shrink() error {
 
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
-	return c.Log.RewriteContext(c.Life.Context())
+	return c.Log.Rewrite(c.Life.Context())
 }

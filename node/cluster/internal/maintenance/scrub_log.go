@@ -123,7 +123,7 @@ func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 	if err := compactor.truncateThrough(index); err != nil {
 		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", index, err)
 	}
-	if err := compactor.Log.RewriteContext(ctx); err != nil {
+	if err := compactor.Log.Rewrite(ctx); err != nil {
 		return fmt.Errorf("cannot rewrite the Raft log: %w", err)
 	}
 

@@ -95,7 +95,9 @@ func (n *testNode) installPolicy(checkpointKeys ...string) {
 	signed, err := policy.Sign(key)
 	noError(n.t, err)
 
-	proposal, _, err := n.State.CheckPolicy([]byte(signed.Compact()))
+	parsed, err := registry.ParseSignedPolicy([]byte(signed.Compact()))
+	noError(n.t, err)
+	proposal, _, err := n.State.Check(parsed, 0)
 	noError(n.t, err)
 	n.apply(proposal)
 }

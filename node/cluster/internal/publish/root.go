@@ -49,7 +49,7 @@ type RootReply struct {
 	Root       [32]byte           `cbor:"2,keyasint"`
 	Objections []notary.Objection `cbor:"3,keyasint,omitempty"`
 
-	// Signed is the last checkpoint that the voter has signed. It is nil if the voter cannot tell, or runs an older release.
+	// Signed is the last checkpoint that the voter has signed. It is nil if the voter cannot tell.
 	Signed *notary.Last `cbor:"4,keyasint,omitempty"`
 }
 

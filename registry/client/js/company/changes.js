@@ -20,7 +20,6 @@ const maxReceipts = 1000
  */
 export async function readFeed(signal, vaults, provider, cursor) {
   let login = await vaults.login(signal, provider)
-  if (!login.gate.hasFeed) return { grants: [], cursor, isComplete: false }
 
   /** @type {Set<string>} */
   const names = new Set()

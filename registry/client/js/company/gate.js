@@ -17,7 +17,6 @@ const isBearerToken = matches(/^[\w.~+/=-]+$/)
 export class Gate {
   #transport
   #expectGateHeaders = false
-  hasFeed = false
 
   /**
    * @param {Transport} transport
@@ -43,7 +42,6 @@ export class Gate {
       checkMetadata(metadata, this.provider, this.issuer)
 
       this.#expectGateHeaders = hasGateHeaders(reply)
-      this.hasFeed = Array.isArray(metadata.dcann_features) && metadata.dcann_features.includes('news')
     })
   }
 

@@ -45,7 +45,7 @@ async function holderThrough(fetch) {
   return new GateSession(wrapped, authKey)
 }
 
-/** Simulates an older gate, whose metadata lists no features. */
+/** Simulates a gate whose metadata lists no features. */
 async function fetchWithoutFeatures(url, init) {
   const response = await fetch(url, init)
   const body = await response.json()
@@ -166,11 +166,9 @@ await test('a grant gives access until it is replaced, and its successor until i
 })
 
 await test('holder and shop get all receipts of those two grants, newest first', async () => {
-  // An older gate ignores the parameters before and limit.
-  const atOlderGate = await holderThrough((url, init) => fetch(url.replace(/before=.*/, ''), init))
   const shop = new GateSession(gate, shopKey, 'grantee')
 
-  for (const session of [holder, atOlderGate, shop]) {
+  for (const session of [holder, shop]) {
     const chains = new Chains()
     const events = []
     for await (const page of session.receipts()) {

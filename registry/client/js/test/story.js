@@ -99,7 +99,7 @@ async function makePassport(provider, alg) {
       accepted,
     })
   await registry.submit(await say(open, true))
-  is((await registry.record(made.id)).strands[0].endpoint, 'https://vault.example/s/8f3c/')
+  is((await registry.record(made.id)).strands[0].endpoints[0], 'https://vault.example/s/8f3c/')
   same((await registry.verified(made.id)).strands[0].endpoints, ['https://vault.example/s/8f3c/'])
   await refusesFalseEndpoints(made.id)
   await refused(registry.submit(await say(secret, true)), 'not-found')
@@ -149,7 +149,7 @@ async function recoverPassport({ id, paper, phone, open, travel, grant }) {
   await registry.submit(await recover(paper, now, theft.head, record))
   const after = await registry.verified(id)
   same([after.status, after.undone, after.record], ['active', [2, 3], record])
-  is(after.strands[0].endpoint, 'https://vault.example/s/8f3c/')
+  is(after.strands[0].endpoints[0], 'https://vault.example/s/8f3c/')
   const { didDocument } = await registry.resolve(id)
   same(
     didDocument.verificationMethod.map((m) => [m.id, m.publicKeyMultibase]),

@@ -37,8 +37,6 @@ class Changes:
 def read_feed(deadline: Deadline, vaults: Vaults, provider: str, cursor: str) -> tuple[Changes, bool]:
     """Read a feed to its end. The second result is False if grants may have ended that the first does not name."""
     login = vaults.login(deadline, provider)
-    if not login.gate.has_feed:
-        return Changes([], cursor), False
 
     names = []
     was_reset = False

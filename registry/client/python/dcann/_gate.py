@@ -27,7 +27,6 @@ class Gate:
     def __init__(self, transport: Transport, provider: str, issuer: str) -> None:
         self._transport = transport
         self._expect_gate_headers = False
-        self.has_feed = False
         self.provider = provider
         self.issuer = issuer
 
@@ -42,8 +41,6 @@ class Gate:
             metadata = read_json(reply, "issuer")
             check_metadata(metadata, self.provider, self.issuer)
 
-            features = metadata.get("dcann_features")
-            self.has_feed = isinstance(features, list) and "news" in features
             self._expect_gate_headers = has_gate_headers(reply)
         self._transport.retrying(deadline, attempt)
 

@@ -59,13 +59,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 }
 
 // Migrate fills an empty store from the backup of a read-only gate, as gate.Migrate describes.
-func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Result, error) {
-	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true}
-	return r.run(ctx, []io.Reader{journal}, nil)
-}
-
-// MigrateJournal is like Migrate, but takes the journal's path, and checks the backup against the marker file.
-func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Result, error) {
+func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Result, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return Result{}, err

@@ -6,7 +6,7 @@
 //
 // A file uses only what is declared on its own line and on later lines:
 //
-//	format.go read_only.go  which features and writes the store allows
+//	read_only.go            which writes the store allows
 //	subscriptions.go        marks a file change for the grants that cover the file
 //	rows.go store_row.go target.go jobs.go store.go row_cache.go checksum.go  the schema; typed views and updates
 //	alias.go                aliases, which keep passports out of the log and the journal

@@ -31,11 +31,9 @@ import (
 
 // The format versions of the store and its backups.
 const (
-	// The format of a new store, and of every journal.
-	FormatFirst  = 1
-	formatShapes = 2 // adds grants for certain record types (shapes) or months, subscriptions, and PrefixFolder
+	FormatFirst = 1 // also of every journal. Format 2 adds grants with shapes, subscriptions, and PrefixFolder
 
-	FormatSecrets = 3 // all gates sign tokens with Gate.Tokens
+	FormatSecrets = 3 // all gates sign tokens with Gate.Tokens. A gate raises its store to this format when it starts
 	FormatNewest  = FormatSecrets
 )
 
@@ -263,9 +261,8 @@ type Grant struct {
 	Restored int64 `cbor:",omitempty"` // the time of the last restore that its receipts have reported
 }
 
-// storedGrant is the encoding of a Grant. A grant with shapes covers only certain types of records. A gate of an earlier
-// release ignores shapes, and if it is still running it would allow all files under such a grant. To prevent that, the
-// grant's actions are stored in Shaped and not in Content, so that the old gate sees a grant that allows nothing.
+// storedGrant is the encoding of a Grant. A grant with shapes, which covers only certain types of records, is stored with its
+// actions in Shaped and not in Content.
 type storedGrant struct {
 	plainGrantRow
 	Shaped []grant.Action `cbor:",omitempty"`

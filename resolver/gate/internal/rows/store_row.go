@@ -11,7 +11,7 @@ import (
 type Gate struct {
 	Format    int
 	Provider  registry.ID
-	Secret    []byte // random, from the first start. In a shared store below FormatSecrets, it is the HMAC key of tokens
+	Secret    []byte // random, from the first start. Below FormatSecrets, it was the HMAC key of tokens
 	Restored  int64  // the time of the last restore or rollback
 	Restoring bool   // a restore has begun and not finished
 	Rehearsal bool   `cbor:",omitempty"` // that restore is a rehearsal, which never finishes
@@ -39,8 +39,7 @@ func (r Gate) StoreID() string {
 // Unused reports whether neither a gate nor a restore has written to the store.
 func (r Gate) Unused() bool { return r.Secret == nil && r.Restored == 0 }
 
-// Upgrade raises the row to FormatSecrets, on which no earlier release starts. A gate of such a release that still runs would
-// go on accepting Secret. So Secret changes: that gate takes the store for another one, and stops serving.
+// Upgrade raises the row to FormatSecrets. It changes Secret, which was the permanent key of tokens, and keeps the store's id.
 func (r *Gate) Upgrade() {
 	if r.Format >= FormatSecrets {
 		return

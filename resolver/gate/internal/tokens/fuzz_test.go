@@ -30,7 +30,7 @@ func FuzzBearer(f *testing.F) {
 		f.Fatal(err)
 	}
 
-	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(parties.Provider), Now: now, Exclusive: true}}
+	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(parties.Provider), Now: now}}
 	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
 		t.Put(rows.KeyGate, row)
 		return nil

@@ -39,7 +39,7 @@ func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
 		if err != nil {
 			c.Log.Warn("the backup will displace no older one", "error", err)
 		}
-		last.Announce(w.Header(), timeline)
+		timeline.Announce(w.Header())
 		w.Header().Set(backups.HeaderSeries, backups.SeriesOf("connector", c.Signer.ID))
 
 		// A failure leaves the last frame out, which the command notices.

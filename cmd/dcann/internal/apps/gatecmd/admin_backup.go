@@ -50,12 +50,12 @@ func (r *role) newBackupServer(ctx context.Context, env *server.Env, g *gate.Gat
 // serveBackup sends a backup, and says which store it is of.
 func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 	answer(w, r, func(ctx context.Context, c call, out io.Writer) error {
-		id, since, err := b.gate.History(ctx)
+		id, err := b.gate.History(ctx)
 		if err != nil {
 			return err
 		}
 
-		b.lastBackup.Announce(w.Header(), lastbackup.NewTimeline(id, since))
+		lastbackup.NewTimeline(id).Announce(w.Header())
 		w.Header().Set(backups.HeaderSeries, backups.GateSeries(b.provider, b.hasFiles && !c.WithoutFiles))
 		return b.gate.Backup(ctx, out, !c.WithoutFiles)
 	})
@@ -82,12 +82,12 @@ func (b *backupServer) describeJournal(ctx context.Context, _ call) (any, error)
 
 // recordOrigin returns the journal's present origin, and brings its file up to date.
 func (b *backupServer) recordOrigin(ctx context.Context) (backups.JournalOrigin, error) {
-	id, since, err := b.gate.History(ctx)
+	id, err := b.gate.History(ctx)
 	if err != nil {
 		return backups.JournalOrigin{}, err
 	}
 
-	timeline := lastbackup.NewTimeline(id, since).ID
+	timeline := lastbackup.NewTimeline(id).ID
 	origin := backups.JournalOrigin{Journal: b.journal, Owner: backups.SeriesOf("gate", b.provider), Timeline: timeline}
 	if err := b.origin.write(origin); err != nil {
 		b.origin.remove()

@@ -250,7 +250,6 @@ paths:
       summary: List receipts
       description: >-
         Returns a page of receipts, oldest first. With `before`, it returns the newest first. An empty page marks the end.
-        Gates from earlier releases ignore `before` and `limit`.
       security: [{token: [holder]}, {token: [grantee]}]
       parameters:
         - {$ref: "#/components/parameters/after"}
@@ -482,10 +481,6 @@ components:
     Upload:
       required: true
       content: {"*/*": {schema: {type: string, format: binary}}}
-    File: # Generated clients export this name. With a binary format, Hey API would define the type File as itself.
-      description: A deprecated alias of `Upload`.
-      required: true
-      content: {"*/*": {schema: {type: string}}}
   responses:
     Readiness:
       description: Whether the gate is ready.
@@ -584,7 +579,7 @@ components:
         dcann_max_file_bytes:
           type: integer
           format: int64
-          description: The maximum size of a file, in bytes. Absent in releases before 0.18.0.
+          description: The maximum size of a file, in bytes.
         dcann_price:
           type: string
           description: The price for customers, which is `free` or an amount such as `2.50 EUR/month` or `20 EUR/year`.

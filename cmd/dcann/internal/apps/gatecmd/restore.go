@@ -225,9 +225,9 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 	defer func() { err = errors.Join(err, to.close()) }()
 
 	if o.migrate {
-		return gate.MigrateJournal(ctx, backup, to.rows, to.blobs, o.role.revocationsPath(o.settings))
+		return gate.Migrate(ctx, backup, to.rows, to.blobs, o.role.revocationsPath(o.settings))
 	}
-	return gate.RestoreWith(ctx, backup, to.rows, to.blobs, options)
+	return gate.Restore(ctx, backup, to.rows, to.blobs, options)
 }
 
 // warn says what a restored gate lacks, and what its operator must still do.

@@ -12,7 +12,7 @@ import (
 
 // verify reads a backup to its end as a restore would, into stores that keep nothing.
 func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
-	got, err := gate.Restore(ctx, backup, noRows{}, noBlobs{})
+	got, err := gate.Restore(ctx, backup, noRows{}, noBlobs{}, gate.RestoreOptions{})
 	if err == nil {
 		_, err = io.Copy(io.Discard, backup)
 	}

@@ -223,7 +223,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 	return nil
 }
 
-var endpointMember = []byte(`"endpoint":`)
+var endpointMember = []byte(`"endpoints":`)
 
 // await polls one node until the passport's strand has an endpoint (shown), or has none (not shown).
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {

@@ -17,7 +17,7 @@ the node by its configuration file (--config D/n1/node.yaml) or its admin addres
 unix:PATH). Only confirm-clock applies to the selected node itself.`,
 		newClusterInitCommand(a), newClusterStatusCommand(a), newClusterJoinCommand(a), newClusterRemoveCommand(a),
 		newClusterResetCommand(a), newClusterSecretCommand(a),
-		newClusterTransferCommand(a), newClusterCheckCommand(a), newClusterConfirmClockCommand(a), newClusterPolicyCommand(a),
+		newClusterTransferCommand(a), newClusterCheckCommand(a), newClusterConfirmClockCommand(a),
 		newClusterUpgradeCommand(a), newClusterRenewCommand(a), newClusterRecoverCommand(a), newClusterOverruleCommand(a),
 		newClusterUpdateConfigCommand(a), newClusterFoundCommand(a), newClusterCertificatesCommand(a))
 }

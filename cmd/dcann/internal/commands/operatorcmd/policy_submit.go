@@ -11,16 +11,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newClusterPolicyCommand returns dcann policy submit under its other name.
-func newClusterPolicyCommand(a *program.Session) *cobra.Command {
-	c := newPolicySubmitCommand(a)
-	c.Use = "policy --config FILE POLICY"
-	c.Short = "alias of dcann policy submit"
-	c.Long = "Alias of dcann policy submit, which is the usual command."
-	c.Example = "  dcann cluster policy --config D/n1/node.yaml xa-2.jwt"
-	return c
-}
-
 func newPolicySubmitCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{

@@ -76,7 +76,7 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 		}
 	}
 
-	done, err := node.RecoverWith(ctx, config, options)
+	done, err := node.Recover(ctx, config, options)
 	if errors.Is(err, registry.Conflict) {
 		return fmt.Errorf("%w; add --force to continue anyway", err)
 	}

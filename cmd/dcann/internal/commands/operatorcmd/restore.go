@@ -138,7 +138,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 	r.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
-		h, err := node.RestoreWith(ctx, config, in, node.RestoreOptions{Progress: unpacking.At, Prepare: prepare})
+		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.At, Prepare: prepare})
 		return h, program.ConfigError(in.Cause(err))
 	}
 

@@ -117,7 +117,6 @@ export class Copier {
 
       for (const [index, file] of files.entries()) {
         this.#progress(step, { folder: this.target.strand.id, at: index + 1, of: files.length })
-        this.bytes += file.size
         try {
           const copied = this.swapped ? await this.#syncAfterSwap(file) : await this.#syncBeforeSwap(file)
           if (!copied) continue
@@ -169,7 +168,6 @@ export class Copier {
     this.#trash = undefined
     this.damaged = []
     this.withheld = []
-    this.bytes = 0
 
     // Checking after the listing ensures that it has no file that was written after another device's swap.
     await this.#guard(this.swapped)

@@ -32,7 +32,7 @@ const maxVaults = 64 // a limit, since each gate can refer to further vaults
  */
 async function allPlaces(session) {
   const providers = new Set(session.known.map((disclosure) => disclosure.strand.provider))
-  const moveTarget = session.steps.get('move-vault')?.to // an older gate does not say where copies went
+  const moveTarget = session.steps.get('move-vault')?.to // the old gate may not know where copies went
   if (moveTarget) providers.add(moveTarget)
 
   /** @type {Map<string, PlaceState[]>} */

@@ -11,7 +11,7 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
 /** @import { Session } from './session.js' */
 
 /**
- * This browser's record of its move. It is the fallback for older gates, which do not store the state of a move.
+ * This browser's record of its move. It is the fallback if a gate has lost the state of a move.
  * @typedef {object} MovePlan
  * @property {string} from the old provider
  * @property {string} to the new provider
@@ -147,7 +147,7 @@ async function tracesOf(session, strand) {
   if (!arrived) addTrace(from, 'after')
   addTrace(to, 'before')
 
-  // An older gate stores no moves, so this browser's record comes next.
+  // A gate may have lost the move, so this browser's record comes next.
   if (storedPlan && plannedStrand) {
     if (samePlace(plannedStrand, strand)) addTrace({ provider: storedPlan.to, path: '' }, 'before')
     const knownToGate = from ? samePlace(from, plannedStrand) : false

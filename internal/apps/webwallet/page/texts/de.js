@@ -586,6 +586,7 @@ export default {
   'error.move.elsewhere':
     'Ein anderes Gerät hat inzwischen einen Ordner verschoben oder geändert. Öffnen Sie Tresor wechseln erneut, um ' +
     'fortzufahren.',
+  'error.move.unsupported': 'Einer dieser Tresore unterstützt keine Umzüge. Bitten Sie den Anbieter um ein Update.',
   'error.move.restless':
     'Ihre Dateien ändern sich im alten Tresor ständig. Beenden Sie, was dort schreibt, und versuchen Sie es noch einmal.',
   'error.move.notKept':

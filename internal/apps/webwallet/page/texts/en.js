@@ -553,6 +553,7 @@ export default {
     'first.',
   'error.move.elsewhere':
     'A folder was moved or changed on another device. To continue, open Move to another vault again.',
+  'error.move.unsupported': 'One of these vaults doesn’t support moves. Ask its provider to update it.',
   'error.move.restless': 'Your files keep changing in the old vault. Stop whatever is changing them, then try again.',
   'error.move.notKept':
     '{vault} didn’t store “{name}” correctly. It may not distinguish between upper and lower case in file names. ' +
