@@ -111,7 +111,7 @@ func (s identityScene) prepareChange(name, flags string) {
 	s.T.Helper()
 	s.Run("org update --unsigned %s.json --name %[1]s %s %s", name, flags, s.Vault)
 	s.Run("sign --yes --key vault.pem --out %s.update %[1]s.json", name)
-	s.Run("org accredit --unsigned %s.decision %[1]s.update", name)
+	s.Run("org accredit --same-owner --unsigned %s.decision %[1]s.update", name)
 	s.Run("sign --yes --key xa/accreditation.pem --out %s.signed %[1]s.decision", name)
 }
 
