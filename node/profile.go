@@ -122,7 +122,7 @@ func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
 	addUnevenWithholding(o, profiles)
 }
 
-// addUnevenWithholding warns unless all members withhold the same organisations. Replicas and older releases count too, since
+// addUnevenWithholding warns unless all members withhold the same organisations. Replicas count too, since
 // each of them answers searches.
 func addUnevenWithholding(o *wire.Overview, profiles map[string]calls.Profile) {
 	var others []string

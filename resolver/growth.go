@@ -13,8 +13,8 @@ import (
 )
 
 // This file proves that one checkpoint extends another, and shares the proof among all lookups. Usually the consistency
-// proof arrives with a bundle. Otherwise it is computed from tiles, in one round trip. That happens if the node runs an
-// earlier release, if the checkpoint comes from a witness, or if the stored checkpoint changed during the request.
+// proof arrives with a bundle. Otherwise it is computed from tiles, in one round trip. That happens if a proxy strips the
+// header, if the checkpoint comes from a witness, or if the stored checkpoint changed during the request.
 
 // growthsKept is the number of cached consistency proofs. It covers about a minute of a busy log's checkpoints.
 const growthsKept = 64

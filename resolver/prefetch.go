@@ -31,7 +31,7 @@ const (
 	groupsAtOnce  = 18               // per country, over all batches; a group has at most wire.MaxPageBytes
 	groupsAhead   = groupsAtOnce / 2 // a batch gets more than groupsKept only while the country has fewer than this
 	groupMaxAge   = 10 * time.Second // for how long a bundle may be used after its arrival; Options.Refresh limits it too
-	groupPause    = time.Second      // backoff after a failed request, for example to an older node without the bulk route
+	groupPause    = time.Second      // backoff after a failed request
 	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
 )
 

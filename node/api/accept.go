@@ -96,7 +96,7 @@ func (w *acceptElement) specificity(mediaType string) int {
 		return 3
 	case w.name == major+"/*":
 		return 2
-	case w.name == "*/*", w.name == "*": // old clients send a bare *
+	case w.name == "*/*", w.name == "*": // some third-party clients send a bare *
 		return 1
 	}
 	return 0

@@ -10,7 +10,7 @@ import (
 )
 
 // normalize gives the signature in the body of a write its low form: see jws.Normalize. It changes the bytes, and not the
-// parsed object, because a follower forwards the bytes to a leader that may run an earlier release.
+// parsed object, because a follower forwards the bytes to the leader.
 //
 // The body is a signed text, or JSON with a statement and a proof bundle. The bundle stays as it is, since its hashes cover
 // the signatures in it. So does a malformed body, for which the parser has the better message.

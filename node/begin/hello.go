@@ -17,7 +17,7 @@ type HelloRequest struct {
 	Address string `cbor:"2,keyasint,omitempty"`
 	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
 	Process uint64 `cbor:"3,keyasint,omitempty"`
-	// Term is the sender's Raft term if Begun is true. It is 0 if unknown, as before 0.17.0.
+	// Term is the sender's Raft term if Begun is true. It is 0 if unknown.
 	Term uint64 `cbor:"4,keyasint,omitempty"`
 }
 

@@ -86,7 +86,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 func (c *Cluster) handleHello(from string, request begin.HelloRequest) (begin.HelloReply, error) {
 	leftBehind := c.others.DetectSplit(from, request)
 	if c.isUnlistedFormerMember(from) {
-		if !leftBehind || request.Term == 0 { // a release before 0.17.0 would take the bare reply for an empty node's
+		if !leftBehind || request.Term == 0 { // without its term, the caller may be a node that has rejoined
 			return begin.HelloReply{}, calls.ErrCallerNotMember
 		}
 		return begin.HelloReply{LeftBehind: true}, nil

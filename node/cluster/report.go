@@ -112,7 +112,7 @@ func (f *follower) ownReport() report.Report {
 // leaderSettings names the optional settings that this node has and that a leader uses. A missing one is not a fault in itself.
 // But the leader compares the list with its own, and does not promote a nonvoter that lacks one of its settings.
 func (f *follower) leaderSettings() []string {
-	names := []string{} // not nil, which would mean an older release
+	var names []string
 	if f.cfg.Notary != nil {
 		names = append(names, "checkpoint-key and log-host")
 	}

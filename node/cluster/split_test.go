@@ -36,9 +36,9 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 			hello begin.HelloRequest
 			split bool
 		}{
-			"a node that was reset":          {begin.HelloRequest{}, false},
-			"a node that has rejoined":       {begin.HelloRequest{Begun: true, Term: n1.Status().Term}, false},
-			"an older release with old data": {begin.HelloRequest{Begun: true}, true},
+			"a node that was reset":       {begin.HelloRequest{}, false},
+			"a node that has rejoined":    {begin.HelloRequest{Begun: true, Term: n1.Status().Term}, false},
+			"a node with an unknown term": {begin.HelloRequest{Begun: true}, true},
 		} {
 			if got := n1.others.DetectSplit("n2", test.hello); got != test.split {
 				t.Errorf("a hello from %s shows a split: got %t, want %t", sender, got, test.split)
@@ -48,7 +48,7 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 		n1.data.Reaches.Note(map[string]begin.Reach{"n2": n1.data.OwnReach()})
 		n1.data.Reaches.All(n1.raft.Members())
 		if n1.others.DetectSplit("n2", begin.HelloRequest{Begun: true}) {
-			t.Error("an older release that rejoined and was removed shows a split")
+			t.Error("a node with an unknown term that rejoined and was removed shows a split")
 		}
 	})
 }

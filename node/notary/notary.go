@@ -174,7 +174,7 @@ type noteSigner struct {
 // The lines of the guard file.
 const (
 	guardFormat   = "epoch %d size %d root %s\n"
-	membersFormat = "version %d members %d\n" // an optional second line, which earlier releases ignore
+	membersFormat = "version %d members %d\n" // an optional second line
 	guardVersion  = 1                         // the format version in the second line
 )
 

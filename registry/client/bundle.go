@@ -77,7 +77,7 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 // the policy, without its first policyFrom entries. head.WithPart makes the bundle of ids[i] from parts[i]. There may
 // be fewer parts than ids. Nothing is checked: if a part is missing, or is not that of its record, call Bundle.
 //
-// The errors are those that every read can have. A node of an earlier release refuses the request.
+// The errors are those that every read can have.
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
 	r := c.read(fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom))
 	r.method = http.MethodPost

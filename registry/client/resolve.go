@@ -196,7 +196,7 @@ func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	return awaited
 }
 
-// failedCountry returns the country of a line with status 503. Resolvers before 0.17.0 do not name it.
+// failedCountry returns the country of a line with status 503. If the line names none, it is that of the identifier.
 func failedCountry(line wire.ResolveLine) registry.Country {
 	if line.Problem != nil && line.Problem.Country != "" {
 		return line.Problem.Country

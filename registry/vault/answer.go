@@ -61,8 +61,8 @@ func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 	switch {
 	case own:
 	case answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusNotModified:
-		// Even after FeatureMark, an earlier gate may answer: gates share an address while they are upgraded in turn.
-		own = (!g.strict || hasEarlierHeaders(answer.Header)) && g.hasForm(r, answer)
+		// Even after FeatureMark, the header may be missing: a proxy can strip it from some responses.
+		own = (!g.strict || hasUsualHeaders(answer.Header)) && g.hasForm(r, answer)
 	default:
 		_, own = problemOf(r, answer)
 	}
@@ -104,12 +104,12 @@ func foreign(vault string, answer *http.Response) error {
 
 func marked(h http.Header) bool { return len(h[HeaderGate]) > 0 }
 
-// hasEarlierHeaders looks for two headers that gates of all releases put on every answer.
-func hasEarlierHeaders(h http.Header) bool {
+// hasUsualHeaders looks for two headers that gates of all releases put on every answer.
+func hasUsualHeaders(h http.Header) bool {
 	return hasMember(h, "Content-Security-Policy", "sandbox") && hasMember(h, "Access-Control-Expose-Headers", "*")
 }
 
-func hasGateHeaders(h http.Header) bool { return marked(h) || hasEarlierHeaders(h) }
+func hasGateHeaders(h http.Header) bool { return marked(h) || hasUsualHeaders(h) }
 
 func hasMember(h http.Header, name, want string) bool {
 	for member := range strings.SplitSeq(strings.Join(h[name], ","), ",") {

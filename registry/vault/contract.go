@@ -51,15 +51,15 @@ type Metadata struct {
 	Scopes        []Scope     `json:"scopes_supported"`
 	DetailTypes   []string    `json:"authorization_details_types_supported"`
 	Provider      registry.ID `json:"dcann_provider"`
-	Features      []Feature   `json:"dcann_features,omitempty"` // earlier gates list none
+	Features      []Feature   `json:"dcann_features,omitempty"`
 
-	// What the vault offers a new customer. It is the provider's own word, and earlier gates say none of it.
+	// What the vault offers a new customer. It is the provider's own word.
 	Space       int64  `json:"dcann_space,omitzero"` // bytes for a passport; 0 if the gate does not limit them
 	Price       string `json:"dcann_price,omitzero"` // "free", or such as "2.50 EUR/month" or "20 EUR/year"
 	Terms       string `json:"op_tos_uri,omitzero"`
 	Invitations bool   `json:"dcann_invitations"` // a new customer needs one
 
-	MaxFileBytes int64 `json:"dcann_max_file_bytes,omitzero"` // the largest file that it takes; earlier gates do not say
+	MaxFileBytes int64 `json:"dcann_max_file_bytes,omitzero"` // the largest file that it takes
 }
 
 // Feature is something that not every gate can do.
@@ -161,7 +161,7 @@ type Held struct {
 	Status    string      `json:"status"`             // Live, or the reason revoked, replaced, expired or paused
 	Provider  registry.ID `json:"provider,omitzero"`  // replaced
 	Successor grant.Name  `json:"successor,omitzero"` // replaced
-	Receipt   string      `json:"receipt,omitzero"`   // revoked, replaced: the receipt of that; earlier gates send none
+	Receipt   string      `json:"receipt,omitzero"`   // revoked, replaced: the receipt of that
 }
 
 // Holder is all that a gate keeps for a passport. Next is the value of after= for more grants.

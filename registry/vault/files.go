@@ -200,9 +200,7 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 					s.Gate.Issuer, item.Name)
 			}
 			item.Name = ShownName(item.Name)
-			if strings.HasPrefix(item.Name, prefix) { // an earlier gate lists the whole folder
-				all.Items = append(all.Items, item)
-			}
+			all.Items = append(all.Items, item)
 		}
 		all.Omitted += page.Omitted
 		return page.Next, nil

@@ -86,7 +86,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 		g.features = &m.Features
 	}
 	g.fileBytes = m.MaxFileBytes
-	g.strict = g.Has(FeatureMark) && marked(answer.Header) || hasEarlierHeaders(answer.Header)
+	g.strict = g.Has(FeatureMark) && marked(answer.Header) || hasUsualHeaders(answer.Header)
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil && time.Until(date).Abs() > grant.ClockSkew/4 {
 		g.ahead = time.Until(date)
 	}

@@ -24,7 +24,7 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	switch {
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Quota), errors.Is(err, registry.Internal), ctx.Err() != nil:
 		return bare, errors.Join(err, ctx.Err())
-	case err != nil: // a registry of an earlier release
+	case err != nil:
 		m.say("WARNING: the old registry does not show the private strands, "+
 			"so only those known to this wallet are moved (%d): %v",
 			len(m.granted), err)

@@ -76,13 +76,12 @@ type Overview struct {
 	Notes []string `json:"notes,omitempty"`
 
 	// Certificates describes the certificate that each member has loaded, by member name. It omits members that do not
-	// respond, or that run an earlier release.
+	// respond.
 	Certificates map[string]NodeCertificate `json:"certificates,omitempty"`
 
-	// Country is the registry's country. Earlier releases do not send it.
+	// Country is the registry's country.
 	Country string `json:"country,omitempty"`
 
-	// Survival is nil in responses from earlier releases.
 	Survival *Survival `json:"survival,omitempty"`
 }
 

@@ -1,7 +1,7 @@
 package wire
 
 // Fitness is a node's health grade, which says how well it can act as leader. It is empty if the node has
-// not reported one, as with an earlier release.
+// not reported one.
 type Fitness string
 
 // The grades of Fitness, from best to worst.

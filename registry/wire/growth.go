@@ -12,7 +12,7 @@ import (
 )
 
 // A bundle can come with a consistency proof, which saves the client a round trip for tiles. The request and the proof use
-// headers, because nodes of earlier releases reject unknown parameters, and their clients reject unknown JSON fields.
+// headers, which is what 0.19.0 speaks.
 const (
 	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
 	HeaderKnownSize = "Dcann-Known-Size"

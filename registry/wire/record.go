@@ -187,7 +187,7 @@ type Registry struct {
 	Withheld          []Withholding    `json:"withheld,omitempty"` // organisations that the responding node withholds
 
 	// RestorePending is true from this node's restore or recovery until a leader starts the new log. Meanwhile,
-	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell, as before 0.17.0.
+	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell.
 	RestorePending *bool `json:"restorePending,omitzero"`
 
 	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. It may be empty.

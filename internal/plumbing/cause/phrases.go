@@ -9,7 +9,7 @@ import (
 // Errorf, or to a constructor that calls Among. It then also attaches its cause to the error on this side.
 type Phrase string
 
-// The phrases are a wire format: servers of earlier releases send them and look for them. Never reword one.
+// The phrases are a wire format: servers send them and look for them, so rewording one breaks a rolling upgrade.
 const (
 	// From one node to another.
 	PhraseNotMember          Phrase = "knows no member named"

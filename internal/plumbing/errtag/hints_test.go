@@ -40,7 +40,7 @@ func TestTagsWithTheSameHintDiffer(t *testing.T) {
 	}
 }
 
-// A program of an earlier release may assert the type of a wallet's error.
+// A program may assert the type of a wallet's error.
 func TestWalletErrorKeepsItsType(t *testing.T) {
 	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
 

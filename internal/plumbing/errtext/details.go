@@ -3,7 +3,7 @@ package errtext
 import "strings"
 
 // detailsMark begins the operator's part of a message. It is in the text because messages travel between nodes as strings.
-// Nodes of earlier releases send it and cut at it, so it must never change.
+// Nodes send it and cut at it, so changing it breaks a rolling upgrade.
 const detailsMark = "; details: "
 
 // WithDetails returns a message with details that only the operator may see. They reach to the end of the text.

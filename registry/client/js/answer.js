@@ -33,7 +33,7 @@ function headerIncludes(headers, name, value) {
 const mediaTypeOf = (headers) => headers.get('content-type')?.split(';')[0].trim().toLowerCase()
 
 /**
- * Whether an answer has the DCANN-Gate header, or the headers that older gates always send.
+ * Whether an answer has the DCANN-Gate header, or the headers that every gate also sends.
  * @param {{headers: Headers}} answer
  */
 export function hasGateHeaders({ headers }) {
@@ -67,7 +67,7 @@ export const forms = {
 export async function isFromGate(answer, { method, form }, strict) {
   if (answer.headers.has('dcann-gate')) return true
 
-  // An older gate lacks that header, so judge by the answer's form.
+  // A proxy may strip that header, so judge by the answer's form.
   if (answer.status < 300) {
     if (strict && !hasGateHeaders(answer)) return false
     return !form || form(answer)

@@ -123,7 +123,6 @@ export class Files {
         for (const entry of page.items) {
           const { name } = entry
           if (!isEntryName(name)) throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
-          if (query && !name.startsWith(namePrefix)) continue // an older gate lists the whole folder
 
           const fullName = folder + shownName(name)
           if (name.endsWith('/')) folders.push(fullName)

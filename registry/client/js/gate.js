@@ -19,7 +19,7 @@ import { signText } from './jws.js'
  * @property {string | Blob} [body]
  * @property {number} [most] the largest answer in bytes; default 8 MiB
  * @property {boolean} [partial] if the body of a success breaks off, return what has come, with the error in `broken`
- * @property {(answer: import('./answer.js').Answer) => boolean} [form] tells an older gate's success from a proxy's
+ * @property {(answer: import('./answer.js').Answer) => boolean} [form] tells a gate's success from a proxy's without headers
  *
  * @typedef {object} Token
  * @property {string} access_token
@@ -92,7 +92,7 @@ export class Gate {
   }
 
   /**
-   * Whether the gate lists a feature in its metadata, such as moves. An earlier gate lists none.
+   * Whether the gate lists a feature in its metadata, such as moves.
    * @param {string} feature
    */
   has(feature) {

@@ -73,7 +73,7 @@ func (s *Sender) Submit(ctx context.Context, c *client.Client, provider registry
 	unlock()
 
 	result, err = c.Submit(ctx, statement)
-	if errors.Is(err, registry.NotFound) { // a leader of a release before 0.15.0 remembers no bundle
+	if errors.Is(err, registry.NotFound) { // a new leader remembers no bundle
 		return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), pages)
 	}
 	return result, err

@@ -42,7 +42,7 @@ func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
 	defer d.mu.Unlock()
 
 	switch {
-	case process == 0: // an older release sends no ID
+	case process == 0: // the recovery of a stopped node sends no ID
 		return false
 	case d.original[name] == process:
 		return false

@@ -22,7 +22,7 @@ failover. With --upstream, they are folders. The gate keeps them, because an orp
 customer's only copy.
 
 Erasing a customer deletes the orphans that can be traced to them. For an untraceable orphan,
-written by another program or an older gate, inspect the content, and return or delete it yourself.`,
+written by another program, inspect the content, and return or delete it yourself.`,
 		Example: "  dcann gate file orphans --config gate.yaml",
 		Args:    cli.Exactly(),
 	}

@@ -33,7 +33,7 @@ type Job struct {
 	Cells   func(Answer) []string // the status, the cells of Columns, the detail, and the cells of LastColumns
 	Lines   func(Answer) []string // for people
 
-	LastColumns []string // follow the detail, so that the columns of earlier releases keep their positions
+	LastColumns []string // follow the detail, so that scripts find the other columns in their positions
 }
 
 // listing answers a list of any length in batches, in the order of its lines.

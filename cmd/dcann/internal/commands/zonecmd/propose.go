@@ -54,7 +54,7 @@ func (c *changes) add(f *pflag.FlagSet) {
 
 const countryHelp = `A country submits its entry as a file like the one below. The optional cosigner is the country's own
 dcann witness. The optional "witnessedBy" lists the codes of the countries that witness it, if not
-all others do. Third-party cosigners can use ML-DSA-44 keys, which require release 0.3.0 or later.
+all others do. Third-party cosigners can use ML-DSA-44 keys.
 If "accreditationKeys" is empty, the country keeps the keys that the zone has.
 
   {"code": "fr", "operator": "Registre national", "contact": "ops@registry.example",
