@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/dcann/dcann/internal/core/protocols/repair"
@@ -120,8 +121,7 @@ func (l *Loss) noun() string {
 // setAside copies the kept proof of a record and its trust file to proofs/lost, as evidence of what the log of this epoch had.
 func (d Dir) setAside(id registry.ID, epoch uint64) error {
 	bundle, trust := d.ProofFiles(id)
-	dir := d.lostProofs()
-	if err := durable.MakeDir(dir, 0o700); err != nil {
+	if err := durable.MakeDir(d.lostProofs(), 0o700); err != nil {
 		return err
 	}
 
@@ -130,7 +130,7 @@ func (d Dir) setAside(id registry.ID, epoch uint64) error {
 		if err != nil {
 			return err
 		}
-		if err := durable.Replace(filepath.Join(dir, fmt.Sprintf("%d-%s", epoch, filepath.Base(file))), text, 0o600); err != nil {
+		if err := durable.Replace(d.lostFile(file, epoch), text, 0o600); err != nil {
 			return err
 		}
 	}
@@ -138,6 +138,67 @@ func (d Dir) setAside(id registry.ID, epoch uint64) error {
 }
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
+
+// CheckAcceptedLoss fails if readers who saw the last proof that the wallet has set aside still reject the record in now, and
+// its owner must sign. It ignores a proof that it cannot read. The error's kind is Conflict.
+func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
+	if now.Record(id).History() == nil {
+		return nil
+	}
+
+	before, err := d.lostProof(id, d.lastLostEpoch(id))
+	if err != nil {
+		return nil
+	}
+	lostIn, _ := proof.SplitOrigin(before.Origin)
+	country, _ := proof.SplitOrigin(now.Origin)
+	if lostIn != country {
+		return nil
+	}
+
+	needs := repair.MarkOf(before.Record(id), before.Checkpoint).Check(now.Record(id))
+	if needs.Owner == "" {
+		return nil
+	}
+	return registry.Errorf(registry.Conflict, "resolvers and vaults that saw a lost change still reject %s: %s", id, needs.Owner)
+}
+
+// lastLostEpoch returns the epoch of the newest proof of a record that was set aside, or 0.
+func (d Dir) lastLostEpoch(id registry.ID) (last uint64) {
+	bundleFile, _ := d.ProofFiles(id)
+	aside, _ := hostfs.ReadDir(d.lostProofs()) // mostly there is no such directory
+	for _, f := range aside {
+		number, name, _ := strings.Cut(f.Name(), "-")
+		epoch, err := strconv.ParseUint(number, 10, 64)
+		if err == nil && name == filepath.Base(bundleFile) {
+			last = max(last, epoch)
+		}
+	}
+	return last
+}
+
+// lostProof reads and verifies what setAside has written.
+func (d Dir) lostProof(id registry.ID, epoch uint64) (*proof.Answer, error) {
+	bundleFile, trustFile := d.ProofFiles(id)
+	trust, err := ReadTrust(d.lostFile(trustFile, epoch))
+	if err != nil {
+		return nil, err
+	}
+	pages, err := hostfs.ReadFile(d.lostFile(bundleFile, epoch))
+	if err != nil {
+		return nil, err
+	}
+	bundle, err := proof.ParsePages(pages)
+	if err != nil {
+		return nil, err
+	}
+	return proof.VerifyAt(Kept{Proof: bundle}.Home, bundle, trust.Trust, nil, bundle.Seal.Time.Time())
+}
+
+// lostFile returns the path under which a file of a proof is set aside.
+func (d Dir) lostFile(file string, epoch uint64) string {
+	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", epoch, filepath.Base(file)))
+}
 
 // LostOperations returns the operations of a record that the wallet has proofs of, and that present lacks. Their keys may have
 // signed grants. It skips proofs that it cannot read, and does not set Undone. d must not be empty.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/holder/advice"
 	"github.com/dcann/dcann/internal/apps/holder/sheet"
+	"github.com/dcann/dcann/internal/core/walletdir"
 	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -20,6 +21,9 @@ type NewSheet struct {
 	File  string                  // for messages
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
+
+	// Abandon allows this sheet although a restore of the registry has lost another new one.
+	Abandon bool
 
 	paper   sheet.Sheet
 	key     jws.PrivateKey
@@ -73,6 +77,23 @@ func (n *NewSheet) checkUnused(rec *record) error {
 		return n.refuse("is an earlier sheet of this passport, which somebody may have seen")
 	}
 	return nil
+}
+
+// checkRepeatsLost refuses a third sheet after a restore of the registry has lost the second.
+func (n *NewSheet) checkRepeatsLost(rec *record) error {
+	lost := inventory.LostFirstKey(rec.replay, rec.device.Wallet.Dir)
+	if lost == "" || lost == n.multikey() {
+		return nil
+	}
+	if n.Abandon {
+		rec.device.say("WARNING: vaults and resolvers that saw the abandoned sheet may go on rejecting your passport. " +
+			"If your vault does, ask its provider")
+		return nil
+	}
+
+	n.settled = true
+	return advice.NewSheetLost.Of(invalid("a restore of the registry has lost an earlier replacement of this sheet, "+
+		"and vaults that saw it may accept only the sheet with the key %s", lost))
 }
 
 func (n *NewSheet) refuse(reason string) error {
@@ -164,16 +185,39 @@ func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*Repla
 	if err != nil {
 		return nil, err
 	}
-	return next.confirm(rec)
+
+	done, err := next.confirm(rec)
+	if err != nil {
+		return nil, err
+	}
+	return done, dev.noteNewSheet("")
+}
+
+// noteNewSheet stores the key of an unfinished replacement. Only this note tells a repeated command from one that names the
+// lost sheet's own file.
+func (dev *Device) noteNewSheet(key jws.Multikey) error {
+	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // dev.Owner may have this command's --registry
+	if err != nil {
+		return err
+	}
+	stored.NewSheet = key
+	dev.Owner.NewSheet = key
+	return stored.Write(dev.Wallet.Dir)
 }
 
 func draftWithoutLostSheet(rec *record, history *registry.Replay, next *NewSheet) (*wallet.Draft, error) {
 	dev := rec.device
 	rotation := rec.current.Rotation
 	if rotation[0] == next.multikey() {
+		if dev.Owner.NewSheet != next.multikey() {
+			return nil, next.refuse("is the passport's current sheet, so it cannot replace itself")
+		}
 		return nil, errDone
 	}
 	if err := next.checkUnused(rec); err != nil {
+		return nil, err
+	}
+	if err := next.checkRepeatsLost(rec); err != nil {
 		return nil, err
 	}
 	if err := checkActive(history); err != nil {
@@ -200,7 +244,10 @@ func draftWithoutLostSheet(rec *record, history *registry.Replay, next *NewSheet
 	if err := dev.Preview(inv.Would(d.Content)); err != nil {
 		return nil, err
 	}
-	return d, next.keep(dev)
+	if err := next.keep(dev); err != nil {
+		return nil, err
+	}
+	return d, dev.noteNewSheet(next.multikey())
 }
 
 // windowOf returns the registry's recovery window in words.

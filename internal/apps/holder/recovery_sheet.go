@@ -53,10 +53,10 @@ func (re *Recovery) checkReplacement(history *registry.Replay, old jws.Multikey,
 		return errDone
 	}
 
-	if warning := inventory.RevivedSheet(history, re.device.Wallet.Dir); warning != nil && next.Saved == nil {
-		re.device.say("WARNING: %v", warning)
+	if err := next.checkUnused(re.record); err != nil {
+		return err
 	}
-	return next.checkUnused(re.record)
+	return next.checkRepeatsLost(re.record)
 }
 
 // approveReplacement shows what d changes, and saves the new sheet if the holder agrees.

@@ -91,7 +91,7 @@ func (r *run) open() {
 		r.do("laptop", "vault add %s --class %s --provider %s --yes", name, class, r.vaults[i].id)
 		r.strands = append(r.strands, &strand{name: name, at: r.vaults[i], files: map[string]*file{}, sent: map[digest]bool{}})
 	}
-	r.do("phone", "wallet recover --keep-keys --yes sheet.txt")
+	r.do("phone", "wallet recover --keep-keys --yes --undo none sheet.txt")
 }
 
 // register makes an active organisation, whose sign key is in NAME.pem.

@@ -39,7 +39,7 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	}
 
 	s.expectGateWorks()
-	s.Run("wallet recover --wallet another --yes sheet.txt")
+	s.Run("wallet recover --wallet another --yes --undo none sheet.txt")
 	s.ExpectOutput("the file kept", "vault get --wallet another purchases/kept")
 }
 

@@ -174,7 +174,7 @@ func (s *site) openWallets() {
 		s.Save("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
 		for _, name := range []string{"sheet", "browser"} {
-			s.Run("wallet recover --wallet from-%s --yes %[1]s.txt", name)
+			s.Run("wallet recover --wallet from-%s --yes --undo none %[1]s.txt", name)
 			s.ExpectOutput(s.text("erin"), "passport show --wallet from-%s", name)
 		}
 	}

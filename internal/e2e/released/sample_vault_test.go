@@ -87,7 +87,7 @@ func openVault(s *site) {
 	s.Run("gate restore --data gate --revocations revocations gate.backup")
 	start()
 	expectServing()
-	s.Run("wallet recover --wallet another --yes sheet.txt")
+	s.Run("wallet recover --wallet another --yes --undo none sheet.txt")
 	s.ExpectOutput("the file kept", "vault get --wallet another purchases/kept")
 	if s.releaseAtLeast("895a4e1") {
 		s.openCopy()

@@ -84,6 +84,7 @@ type person struct {
 	registryProxy   *httptest.Server
 	postInterceptor atomic.Pointer[interceptor] // may be nil
 
+	stdin       string        // what each command reads
 	stdoutCopy  io.Writer     // also gets standard output, while a command runs; may be nil
 	clockOffset time.Duration // added to the clock that commands see
 }
@@ -129,7 +130,7 @@ func (p *person) run(ctx context.Context, args ...string) (code int, stdout, std
 	}
 
 	now := func() time.Time { return time.Now().Add(p.clockOffset) }
-	code = runWithClock(ctx, now, args, strings.NewReader(""), to, &log, append(env, p.env...))
+	code = runWithClock(ctx, now, args, strings.NewReader(p.stdin), to, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 

@@ -30,7 +30,7 @@ func leakRotationKey(t *testing.T) leak {
 	}
 	return leak{
 		useOld:  func() error { return addKey(phone) },
-		remedy:  func() { laptop.mustRun("wallet", "recover", "--yes", phone.file("sheet")) },
+		remedy:  func() { laptop.mustRun("wallet", "recover", "--yes", "--undo", "none", phone.file("sheet")) },
 		refusal: "forbidden.*rotation key list",
 		useNew:  func() error { return addKey(laptop) },
 	}
@@ -76,7 +76,7 @@ func leakDeviceKeys(t *testing.T) leak {
 			return getWithToken(v.url+read.URL.Path[1:], strings.TrimPrefix(read.Header.Get("Authorization"), "Bearer "))
 		},
 		remedy: func() {
-			laptop.mustRun("wallet", "recover", "--yes", phone.file("sheet"))
+			laptop.mustRun("wallet", "recover", "--yes", "--undo", "none", phone.file("sheet"))
 			d.expectShopReads(granted, "key-gone")
 		},
 		refusal: "403.*key-gone",

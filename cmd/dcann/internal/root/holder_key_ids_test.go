@@ -23,8 +23,8 @@ func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 		expectKey(p, "wallet init", id, "grant-1 zDn")
 
 		// The thief's key takes grant-2, so the recovery makes grant-3, and auth-2.
-		p.mustRun("passport", "update", "--grant-key", p.file("thief.pem"), "--yes")
-		newPerson(t, address).mustRun("wallet", "recover", "--yes", p.file("sheet"))
+		theft := p.mustRun("passport", "update", "--grant-key", p.file("thief.pem"), "--yes")
+		newPerson(t, address).mustRun("wallet", "recover", "--yes", "--undo", theft, p.file("sheet"))
 		expectKey(p, "the undoing of a theft", id, "grant-3 zDn")
 
 		newPerson(t, address).mustRun("wallet", "recover", "--undo", "none", "--yes", p.file("sheet"))

@@ -140,3 +140,38 @@ func TestWalletIgnoresMetadataFiles(t *testing.T) {
 		d.approve(p)
 	})
 }
+
+func TestVaultPutKeepsStoredRecords(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		const stored = "purchases/transaction/2026-02.bank.ndjson"
+		payments := func(ids ...string) (text string) {
+			for _, id := range ids {
+				text += `{"id":"` + id + `","bookingDate":"2026-02-03","transactionAmount":{"amount":"-4.20","currency":"EUR"}}` + "\n"
+			}
+			return text
+		}
+		d.check(os.Mkdir(p.file("transaction"), 0o700))
+		write := func(ids ...string) string { return p.writeFile("transaction/2026-02.bank.ndjson", payments(ids...)) }
+
+		p.mustRun("vault", "put", stored, write("a", "b"))
+		p.expectExit(program.ExitUsage, "lacks 1 record", "vault", "put", stored, write("b", "c"))
+		p.expectExit(program.ExitUsage, "dcann vault get purchases/transaction/ --out", "vault", "put", "purchases", p.file("transaction"))
+		p.expectStdout(strings.TrimSpace(payments("a", "b")), "vault", "get", stored)
+
+		p.mustRun("vault", "put", stored, write("c", "b", "a"))
+		p.mustRun("vault", "put", "--replace", stored, write("c"))
+		p.expectStdout(strings.TrimSpace(payments("c")), "vault", "get", stored)
+
+		// A stream is checked too, and arrives whole.
+		p.stdin = payments("d")
+		p.expectExit(program.ExitUsage, "--replace", "vault", "put", stored, "-")
+		p.stdin = payments("c", "d")
+		p.mustRun("vault", "put", stored, "-")
+		p.expectStdout(strings.TrimSpace(payments("c", "d")), "vault", "get", stored)
+
+		p.upload("purchases/email/current.ndjson", `{"id":"one","email":"a@example.org"}`)
+		p.upload("purchases/email/current.ndjson", `{"id":"two","email":"b@example.org"}`)
+	})
+}

@@ -110,6 +110,8 @@ func TestNewSheetRefusesWrongFilesAndFlags(t *testing.T) {
 			"--new-sheet ./first ./second":                   "an earlier sheet of this passport",
 			"--new-sheet ./first --lost-sheet":               "an earlier sheet of this passport",
 			"--new-sheet ./second ./second":                  "the sheet that you are replacing",
+			"--new-sheet ./second --lost-sheet":              "is the passport's current sheet",
+			"--abandon ./second":                             "needs --new-sheet",
 			"--new-sheet ./foreign ./second":                 "another passport",
 			"--new-sheet ./notes ./second":                   "never written over",
 			"--new-sheet ./empty ./second":                   "never written over",
@@ -203,6 +205,9 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 		t.Errorf("%s, the replacement took %d operations: expected one", when, seq)
 	}
 
+	// The replacement is finished, so the file of its sheet cannot replace that sheet once it is lost.
+	p.resultOf(replace, "--lost-sheet").expect(program.ExitUsage, "current sheet")
+
 	// The wallet has kept the keys that the passport lists.
 	p.runLine("key new --out ./auth")
 	p.runLine("passport update --yes --auth-key ./auth")
@@ -260,10 +265,12 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 			t.Errorf("the record is %+v: expected %+v", got, want)
 		}
 
+		replacement := p.history(id).Lineage().Head
+
 		// The first key signs the next replacement, but the lost sheet can still undo both.
 		p.resultOf("wallet recover --yes --undo none --new-sheet ./third ./new").expect(program.ExitOK, "is not final until")
 		p.resultOf("wallet recover --yes --undo none ./sheet").expect(program.ExitRefused, "does not undo that", "!cannot recover it")
-		p.resultOf("wallet recover --yes ./sheet").expect(program.ExitOK, "were undone")
+		p.resultOf("wallet recover --yes --undo %s ./sheet", replacement).expect(program.ExitOK, "were undone")
 
 		// A passport without a sheet gets one, and no key can undo that.
 		p.runLine("key new --out ./only")
@@ -296,5 +303,28 @@ func TestRecoverWarnsOfKeyAboveTheSheet(t *testing.T) {
 		if p.history(id).InForce().Entitled(jws.Multikey(thief)) {
 			t.Error("the replacement has kept the stronger key")
 		}
+	})
+}
+
+func TestRecoverWithYesNeedsUndo(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		thief, id := d.addHolder(d.addVault("Vault"))
+		thief.runLine("strand edit --visibility public purchases")
+		published := string(thief.history(id).Lineage().Head)
+
+		p := newPerson(t, d.address)
+		command := "dcann wallet recover --yes " + thief.file("sheet")
+		for _, flags := range []string{"", " --keep-keys", " --new-sheet " + p.file("new")} {
+			p.resultOf("wallet recover --yes %s%s", thief.file("sheet"), flags).
+				expect(program.ExitUsage, command+flags+" --undo "+published, command+flags+" --undo none", "including a thief's")
+		}
+		if head := string(thief.history(id).Lineage().Head); head != published {
+			t.Fatalf("a refused recovery has signed %s", head)
+		}
+		p.expectNoFile("new")
+
+		p.runLine("wallet recover --yes %s --undo %s", thief.file("sheet"), published)
+		p.expectStdoutMatches(`granted +1 strand`, "passport", "show")
 	})
 }

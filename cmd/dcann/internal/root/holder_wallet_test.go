@@ -261,7 +261,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		thief.mustRun("vault", "rm", "purchases/2026.json")
 		thief.mustRun("key", "new", "--name", "his")
 		thief.mustRun("key", "new", "--name", "his-auth")
-		thief.mustRun("passport", "update", "--yes", "--remove", "auth-1", "--auth-key", "his-auth")
+		theft := thief.mustRun("passport", "update", "--yes", "--remove", "auth-1", "--auth-key", "his-auth")
 		thief.mustRun("passport", "rotate", "--yes", "--rotation", "his")
 		thief.expectExit(program.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
 		thief.mustRun("passport", "deactivate", "--yes", "--key", "his", id)
@@ -270,8 +270,9 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		p := newPerson(t, d.address)
 		p.expectExit(program.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
 		p.interceptPosts(dropEachResponseOnce())
-		p.expectExit(program.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
-		if got := p.mustRun("wallet", "recover", "--yes", thief.file("sheet")); got != id {
+		p.expectExit(program.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--undo", theft, "--keep-keys",
+			thief.file("sheet"))
+		if got := p.mustRun("wallet", "recover", "--yes", "--undo", theft, thief.file("sheet")); got != id {
 			t.Errorf("recovered the passport %s: expected %s", got, id)
 		}
 

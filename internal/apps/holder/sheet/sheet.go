@@ -109,16 +109,19 @@ var (
 	sheetNote  = regexp.MustCompile(`#[^\r\n]*`)
 	sheetToken = regexp.MustCompile(sheetMark + `\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+`)
 
+	sheetVersion = regexp.MustCompile(sheetMark + `\w*`)
+	numberedWord = regexp.MustCompile(`(?:^|[\s\pZ])(\d\d?)[.)]?[\s\pZ]+([a-z]+)`) // such as "7. apple"
+
 	// spacedID matches a whole identifier that may have white space in it: the browser wallet shows it in groups of four.
 	spacedID = regexp.MustCompile(`did:[\s\pZ]*dcann:[\s\pZ]*[a-z]{2}:(?:[\s\pZ]*[a-z2-7]){56}\b`)
 )
 
 // Parse parses a saved, typed or scanned sheet. It does not verify the words' checksum, which Key does. The error's
 // kind is Invalid.
-func Parse(text []byte) (s Sheet, err error) {
+func Parse(text []byte) (Sheet, error) {
 	plain, err := input.Text(text, "the sheet")
 	if err != nil {
-		return s, invalid("%v", err)
+		return Sheet{}, invalid("%v", err)
 	}
 
 	content := strings.ToLower(string(sheetNote.ReplaceAll(plain, nil)))
@@ -126,6 +129,37 @@ func Parse(text []byte) (s Sheet, err error) {
 		return strings.Join(strings.Fields(id), "")
 	})
 
+	s, err := parseTokens(content)
+	if err == nil {
+		return s, nil
+	}
+	if found, ok := findInText(content); ok {
+		return found, nil
+	}
+	return Sheet{}, err
+}
+
+// findInText picks the identifier and the 24 numbered words out of other text, such as a printed sheet's title and date.
+func findInText(content string) (_ Sheet, ok bool) {
+	picked := slices.Concat(sheetVersion.FindAllString(content, -1), spacedID.FindAllString(content, -1))
+
+	taken := map[int]bool{}
+	for _, match := range numberedWord.FindAllStringSubmatch(content, -1) {
+		position, _ := strconv.Atoi(match[1])
+		word := match[2]
+		if position < 1 || position > sheetWords || !slices.Contains(bip39.GetWordList(), word) || taken[position] {
+			continue
+		}
+		taken[position] = true
+		picked = append(picked, match[1], word)
+	}
+
+	s, err := parseTokens(strings.Join(picked, " "))
+	return s, err == nil
+}
+
+// parseTokens parses lower-case text that has nothing but a sheet's tokens.
+func parseTokens(content string) (s Sheet, err error) {
 	words := map[int]string{}
 	next := 1
 	for _, token := range sheetToken.FindAllString(content, -1) {

@@ -79,7 +79,9 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 		"capitals":           strings.ToUpper(example.line()),
 		"no-break spaces":    strings.ReplaceAll(text, " ", "\u00a0"),
 		"in columns":         columns + id,
-		"labels and quotes":  "Passport: “" + id + "”\nWords: '" + short + "'",
+		"the browser's print": "05/01/2027, 08:14 Data passport recovery sheet\nData passport number\n" + grouped + "\n" + columns +
+			"\nDate: 5 Jan 2027\nKeep this sheet somewhere safe. Choose “I lost my phone” and enter the 24 words.\n1/1",
+		"labels and quotes": "Passport: “" + id + "”\nWords: '" + short + "'",
 	} {
 		s, err := Parse([]byte(saved))
 		if err != nil || !reflect.DeepEqual(s, example) {
@@ -110,7 +112,7 @@ func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 		"words 1 and 2 are swapped":                with(" 1 legal", " 1 winner", " 2 winner", " 2 legal"),
 		"more than one word is wrong":              with(" 3 thank", " 3 tank", " 5 wave", " 5 wage"),
 		"has 23 words, and word 5 is missing":      with(" 5 wave", ""),
-		"one word too many, at position 2":         text + "zoo",
+		"one word too many, at position 25":        example.line() + " zoo",
 		"has no identifier":                        strings.Join(example.Words, " "),
 		"identifier on the sheet is mis":           with(":xz:b", ":xz:"),
 		"dcann-recovery-2, but this program":       with("recovery-1", "recovery-2"),

@@ -75,7 +75,8 @@ async function takeBack(ids, out) {
 
   const folder = join(out, 'transaction')
   printLine(
-    `Took back ${total} from ${folder}. If your vault has them, replace its files: dcann vault put STRAND ${folder}`,
+    `Took back ${total} from ${folder}. If your vault has them, replace its files: ` +
+      `dcann vault put --replace STRAND ${folder}`,
     '',
   )
 }

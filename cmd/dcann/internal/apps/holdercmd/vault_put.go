@@ -24,8 +24,9 @@ import (
 
 type vaultPutOptions struct {
 	Access
-	to    string
-	files []string
+	to      string
+	files   []string
+	replace bool
 }
 
 func newVaultPutCommand(s *program.Session) *cobra.Command {
@@ -37,6 +38,9 @@ func newVaultPutCommand(s *program.Session) *cobra.Command {
 names; FOLDER/. uploads only the folder's contents. With STRAND/NAME, a single file or folder is
 stored under that name; - reads standard input. An existing file is overwritten, and can be
 undeleted for four days, unless the vault stores its files on an upstream server.
+
+A monthly file of records, such as transaction/2026-02.bank.ndjson, is not replaced by one that lacks
+some of its records, unless you add --replace. The command never merges files.
 
 Files named on the command line are always uploaded. Inside folders, unchanged files are skipped, so
 rerunning the command resumes an interrupted upload.
@@ -57,12 +61,13 @@ requests, the command waits up to the same limit, which --retry can extend.`,
 		},
 	}
 	opts.AddFlags(s, c, false)
+	c.Flags().BoolVar(&opts.replace, "replace", false, "replace a monthly file of records even if that deletes records")
 	return c
 }
 
 func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport) (err error) {
 	strand, name := inVault(opts.to)
-	u := &uploads{batch: batch{session: opts.session}, strand: strand, taken: map[string]bool{}}
+	u := &uploads{batch: batch{session: opts.session}, strand: strand, replace: opts.replace, taken: map[string]bool{}}
 	for _, file := range opts.files {
 		if err := u.plan(name, file); err != nil {
 			return program.Usage(err)
@@ -91,10 +96,11 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 // uploads is the batch of dcann vault put.
 type uploads struct {
 	batch
-	strand string
-	taken  map[string]bool // names, in the normal form by which a gate compares them
-	vault  *vault.Session
-	place  string
+	strand  string
+	replace bool            // stored records may be lost
+	taken   map[string]bool // names, in the normal form by which a gate compares them
+	vault   *vault.Session
+	place   string
 }
 
 // plan adds an argument to the batch. So what is wrong with any argument shows before the first file is sent.
@@ -239,6 +245,9 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 		}
 	}
 
+	if err := u.checkKeepsRecords(ctx, t, from); err != nil {
+		return err
+	}
 	if err := u.vault.Put(ctx, u.place, t.Name, up); err != nil {
 		return from.explain(err, up.SHA256)
 	}

@@ -20,6 +20,8 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	switch {
 	case !replaces && opts.lostSheet:
 		return program.Usagef("--lost-sheet needs --new-sheet FILE, the file for the sheet that replaces the lost one")
+	case !replaces && opts.abandon:
+		return program.Usagef("--abandon needs --new-sheet FILE, the file for the sheet that replaces the abandoned one")
 	case !replaces:
 		return nil
 	case opts.newSheet == "" || opts.newSheet == "-":

@@ -30,6 +30,7 @@ type walletRecoverOptions struct {
 
 	newSheet  string
 	lostSheet bool
+	abandon   bool
 }
 
 func newWalletRecoverCommand(s *program.Session) *cobra.Command {
@@ -41,9 +42,8 @@ func newWalletRecoverCommand(s *program.Session) *cobra.Command {
 keys, replaces all weaker keys in the passport with them, and finds your strands and vaults.
 
 It first reviews the last 72 hours of changes with you. The first change that was not yours is
-undone, along with all later ones. Earlier changes become final. With --yes and no --undo, there is
-no review: the first change that did more than add or remove strands is undone, with all later ones,
-even if you made them.
+undone, along with all later ones. Earlier changes become final. With --yes, or without a terminal,
+the command lists the changes and stops: repeat it with --undo.
 
 Grants signed by the removed keys stop working. In a terminal, you keep or revoke each one. With
 --yes, they stay inactive until you run dcann grant renew or dcann grant revoke, because a thief may
@@ -53,7 +53,8 @@ If somebody may have seen your sheet, add --new-sheet. The recovery then also re
 and removes all other devices and keys. The new sheet is written to the file before anything is
 signed. If the command fails, keep both sheets and rerun it: an existing file is read, and never
 overwritten. Afterwards, mark the old sheet as replaced, and keep it. If a restore of the registry
-loses the replacement, repeat the command with both sheets.
+loses the replacement, repeat the command with both sheets. Vaults that saw the replacement may
+accept no other new sheet, so the command refuses one unless you add --abandon.
 
 If your sheet is lost, run the command with --lost-sheet and --new-sheet on the device that created
 or last fully recovered the passport, not one added with --keep-keys. This replaces only the sheet,
@@ -81,6 +82,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
 	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
+	f.BoolVar(&opts.abandon, "abandon", false, "with --new-sheet: give up a newer sheet that a restore of the registry has lost")
 	opts.AddFlags(s, c, true)
 	return c
 }
@@ -90,6 +92,7 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 		if opts.claim.NewSheet, err = openNewSheet(opts.session, opts.newSheet); err != nil {
 			return err
 		}
+		opts.claim.NewSheet.Abandon = opts.abandon
 	}
 
 	run := replaceLostSheet
@@ -161,19 +164,29 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 		}
 	}
 
-	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
-	noneSuspect := undo == "" && at < 0
 	switch {
-	case undo == "" && !opts.prompt.Yes && !asks:
-		return "", program.Usagef("there is no terminal for a prompt: use --undo to name the first listed change that was not yours. " +
-			"Or add --undo none to keep all the changes, " +
-			"or --yes to undo everything from the first change that did more than add or remove strands")
-	case asks || undo == "none" || noneSuspect:
+	case asks || undo == "none":
 		return "", nil
-	case at < 0:
+	case undo == "":
+		return "", errUndoNeeded(opts, changes)
+	case !slices.ContainsFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo }):
 		return "", program.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
-	return changes[at].Op, nil
+	return registry.OpID(undo), nil
+}
+
+// errUndoNeeded prints the command for each choice, and returns the error that asks for one. There is no default, because a
+// stolen device signs with the same key as its owner.
+func errUndoNeeded(opts *walletRecoverOptions, changes []holder.Change) error {
+	s := opts.session
+	command := func(undo string) string { return cli.CommandLine(append(slices.Clone(s.Args), "--undo", undo)) }
+	for _, c := range changes {
+		s.Say("to undo the change of %s and all later ones: %s", c.Time.UTC().Format(time.RFC3339), command(string(c.Op)))
+	}
+	s.Say("to keep all the changes: %s", command("none"))
+
+	return program.Usagef("the passport has recent changes, and only you know which are yours: use --undo to name the first one " +
+		"that was not. --undo none makes all of them final, including a thief's")
 }
 
 func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.Device) error {

@@ -1,6 +1,7 @@
 package recordcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,8 @@ from the proof in your wallet directory. Changes that others have signed since t
 survive: if your key is stronger, the command undoes them, and otherwise it overwrites them with an
 update. The old proof is kept in proofs/lost.
 
-If the lost change replaced your only key, run the command with the old key, then with the new one.`,
+If the lost change replaced your only key, run the command with the old key, then with the new one.
+The exit code is 1 while resolvers would still reject the record, or a replaced first key is valid.`,
 		Example: fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
 	}
 	s.Zone.Add(c.Flags())
@@ -62,7 +64,6 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	s.ProofWait = 0 // each step is proved here
 	w := signing.Wallet(s)
 	t, err := w.Prove(ctx, c, id)
-	defer func() { warnOfRevivedSheet(s, id, t) }() // with the last proof, whether the repair succeeds or not
 	switch {
 	case t.Loss != nil:
 	case err != nil:
@@ -70,6 +71,9 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	case t.Kept.Proof == nil:
 		return program.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
 	default:
+		if err := checkRepaired(s, id, t); err != nil {
+			return err
+		}
 		return s.Did(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
 	}
 	sayLoss(ctx, s, c, t)
@@ -81,13 +85,16 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 		t, err = w.Prove(ctx, c, id)
 	}
 	if err != nil {
-		return err
+		return cmp.Or(revivedSheet(s, id, t), err)
 	}
 
 	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) || errors.Is(err, errtag.OrganisationChanged) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
 		return program.ConfigError(err)
+	}
+	if err := checkRepaired(s, id, t); err != nil {
+		return err
 	}
 	for _, strand := range t.Answer.Strands {
 		if strand.Strand.Visibility == registry.Public && strand.Last == nil {
@@ -97,14 +104,21 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	return s.Did(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
-// warnOfRevivedSheet warns if the passport still has a recovery sheet that the lost changes had replaced.
-func warnOfRevivedSheet(s *program.Session, id registry.ID, t wallet.Proved) {
+// checkRepaired fails if the repair has nothing more to sign, but the restore still has an effect. That is possible after a
+// recovery or dcann passport check --accept, which both set the old proof aside.
+func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
+	if err := revivedSheet(s, id, t); err != nil {
+		return err
+	}
+	return s.Wallet.CheckAcceptedLoss(id, t.Answer)
+}
+
+// revivedSheet fails if the passport still has a first key that the lost changes had replaced.
+func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
-		return
+		return nil
 	}
-	if warning := inventory.RevivedSheet(t.Answer.Record(id).History(), s.Wallet); warning != nil {
-		s.Say("WARNING: %v", warning)
-	}
+	return inventory.RevivedSheet(t.Answer.Record(id).History(), s.Wallet)
 }
 
 // signAgain sends the next operation of a repair.

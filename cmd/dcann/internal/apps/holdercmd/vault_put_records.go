@@ -1,0 +1,90 @@
+package holdercmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// maxPeek is how much of a stream is held in memory, to look for the stored records in it.
+const maxPeek = 64 << 20
+
+// checkKeepsRecords refuses an upload that would delete records from a monthly file.
+func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *source) error {
+	name, ok := shape.ParseName(t.Name)
+	if u.replace || !ok || name.Month == "" {
+		return nil
+	}
+
+	lacking, err := u.storedIDs(ctx, name)
+	if err != nil || len(lacking) == 0 {
+		return err
+	}
+	content, err := from.peek()
+	if err != nil {
+		return fileError{program.Usage(err)}
+	}
+	offered, err := recordIDs(name, content)
+	if err != nil {
+		return fileError{program.Usage(err)}
+	}
+
+	for id := range offered {
+		delete(lacking, id)
+	}
+	if len(lacking) == 0 {
+		return nil
+	}
+	return fileError{program.Usagef("the upload lacks %s of the stored file. To keep both, run "+
+		"dcann vault get %s/%[3]s/ --out FOLDER/%[3]s, repeat the import with --out FOLDER, and upload that. "+
+		"To delete the stored records, add --replace", render.Counted(len(lacking), "record", "records"), u.strand, name.Shape)}
+}
+
+// storedIDs returns the IDs in a file of the vault. A damaged file has none, so that an upload can repair it.
+func (u *uploads) storedIDs(ctx context.Context, name shape.Name) (ids map[string]bool, err error) {
+	response, err := u.vault.Get(ctx, u.place, name.String())
+	if err == nil {
+		defer response.Body.Close()
+		ids, err = recordIDs(name, response.Body)
+	}
+	if errors.Is(err, vault.NotFound) || errors.Is(err, vault.Damaged) {
+		return nil, nil
+	}
+	return ids, err
+}
+
+// recordIDs returns the IDs of the valid records in a file.
+func recordIDs(name shape.Name, content io.Reader) (map[string]bool, error) {
+	kind, _ := shape.Find(name.Shape) // ParseName has found it
+	ids := map[string]bool{}
+	for line, err := range kind.Lines(content, name.Month) {
+		if err != nil {
+			return nil, err
+		}
+		var record struct {
+			ID string `json:"id"`
+		}
+		if line.Bad == nil && json.Unmarshal(line.Record, &record) == nil {
+			ids[record.ID] = true
+		}
+	}
+	return ids, nil
+}
+
+// peek returns the content of a file, or the first maxPeek bytes of a stream. It does not move the position of Read.
+func (s *source) peek() (io.Reader, error) {
+	if s.file != nil {
+		return io.NewSectionReader(s.file, 0, s.size()), nil
+	}
+	start, err := io.ReadAll(io.LimitReader(s.reader, maxPeek))
+	s.reader = io.MultiReader(bytes.NewReader(start), s.reader)
+	return bytes.NewReader(start), err
+}
