@@ -34,6 +34,9 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	switch {
 	case p.Status() == http.StatusServiceUnavailable:
 		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, program.Visible(p.Err.Error()))
+	case p.Err != nil && p.Step == shop.SharingNumber:
+		fmt.Fprintf(w, "%s has no number: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), program.Visible(p.Err.Error()))
+		return
 	case p.Err != nil:
 		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), program.Visible(p.Err.Error()))
 	case p.Number != "":

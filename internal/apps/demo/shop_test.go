@@ -15,7 +15,7 @@ func TestShopSuggestsSampleOrdersOnlyWithoutPurchases(t *testing.T) {
 
 	for _, purchases := range [][]shop.Purchase{nil, {{Name: "Olive oil", Price: "11.00", Currency: "EUR"}}} {
 		response := httptest.NewRecorder()
-		showPage(response, request, shop.Page{Vault: "Vault One", Purchases: purchases})
+		showPage(response, request, shop.Page{Vault: "Vault One", Since: "2026-02", Purchases: purchases})
 
 		got := strings.Contains(response.Body.String(), exportFile)
 		if want := len(purchases) == 0; got != want {

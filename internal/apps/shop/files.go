@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
@@ -39,7 +40,7 @@ func readFiles(ctx context.Context, access *company.Access) (files []File, _ err
 			return nil, err
 		}
 
-		items = slices.DeleteFunc(items, hasRecords)
+		items = slices.DeleteFunc(items, belongsToRecords)
 		slices.SortStableFunc(items, func(a, b vault.Item) int { return b.Modified.Compare(a.Modified) })
 		for _, item := range items[:min(len(items), maxFiles)] {
 			text, err := readFile(ctx, access.Client(), location+(&url.URL{Path: item.Name}).EscapedPath())
@@ -52,9 +53,10 @@ func readFiles(ctx context.Context, access *company.Access) (files []File, _ err
 	return files, nil
 }
 
-func hasRecords(item vault.Item) bool {
+// belongsToRecords reports whether a file has records, or is a wallet's note about an import of records.
+func belongsToRecords(item vault.Item) bool {
 	_, ok := shape.ParseName(item.Name)
-	return ok
+	return ok || strings.HasPrefix(item.Name, "imports/")
 }
 
 // readFile is a plain GET. The access's HTTP client adds the token.

@@ -50,11 +50,11 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	_, v := s.visitBy(numberCookie, r)
 	if v.request == nil || v.request.Links == nil {
-		return errNoVisit
+		return s.showWithoutNumber(w, r, errNoVisit)
 	}
 	access, err := s.Company.Accept(r.Context(), v.request, r.URL.Query())
 	if err != nil {
-		return err
+		return s.showWithoutNumber(w, r, err)
 	}
 
 	link := access.Link(grant.LinkMobile)
@@ -62,6 +62,22 @@ func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	if p := resolver.Party(s.Resolver.Find(r.Context(), string(link.Iss), resolver.Query{RecordOnly: true})); p.Record != nil {
 		page.Attestor = p.Record.Name
 	}
+	s.Show(w, r, page)
+	return nil
+}
+
+// showWithoutNumber says why the shop has no number. A connected customer still sees the purchases.
+func (s *Shop) showWithoutNumber(w http.ResponseWriter, r *http.Request, cause error) error {
+	var page Page
+	if _, v := s.visitOf(r); v.access != nil {
+		var err error
+		if page, err = s.purchasesPage(r.Context(), v.access); err != nil {
+			return err
+		}
+	}
+
+	page.Err = cause
+	page.Step = SharingNumber
 	s.Show(w, r, page)
 	return nil
 }

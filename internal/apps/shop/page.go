@@ -18,9 +18,10 @@ import (
 // Page is what a customer sees. The zero Page invites the customer to connect a passport.
 type Page struct {
 	Vault string // the vault that the shop has read; empty if it has read nothing
-	Err   error  // why the shop has read nothing
+	Err   error  // why the step has failed
+	Step  Step
 	Row   string // the URL of the shop's entry in the customer's wallet
-	Hint  string // shown if the customer has no purchases yet
+	Hint  string // shown if the customer has no purchases yet, and the grant would cover imported ones
 
 	Purchases  []Purchase
 	Since      string // the first month granted; empty if the grant covers all months
@@ -33,20 +34,32 @@ type Page struct {
 	Accepted *grant.Offer // the offer that was just accepted, if any
 }
 
+// Step is what the customer was doing when an error occurred. The zero Step is connecting, or reading the vault.
+type Step int
+
+// The steps that have their own messages.
+const (
+	Buying Step = iota + 1
+	SharingNumber
+)
+
 const unknownProduct grant.Reason = "unknown-product"
 
 // messages explains the most common error reasons to the customer.
 var messages = map[grant.Reason]string{
-	company.OfferEnded:     "That offer has ended, so we haven't read any of your data. You can stop sharing in your wallet.",
-	company.Denied:         "You declined our request, so we haven't read any of your data.",
-	company.WrongAnswer:    "This browser is not connected to a passport.",
-	grant.Revoked:          "You have stopped sharing. We can no longer see your purchases.",
-	grant.Expired:          "Your permission has expired. We can no longer see your purchases.",
-	grant.EpochChanged:     "This shop has a new owner, so your earlier permission no longer applies.",
+	company.OfferEnded:  "That offer has ended, so we have read nothing for it. You can stop sharing in your wallet.",
+	company.Denied:      "You declined our request, so it gave us no access to your data.",
+	company.WrongAnswer: "This browser is not connected to a passport.",
+	grant.Revoked:       "You have stopped sharing. We can no longer see your purchases.",
+	grant.Expired:       "Your permission has expired. We can no longer see your purchases.",
+	grant.EpochChanged:  "This shop has a new owner, so your earlier permission no longer applies.",
+	unknownProduct:      "We don't sell that product.",
+}
+
+var numberMessages = map[grant.Reason]string{
 	grant.LinkExpired:      "Your mobile number confirmation has expired. Please get a new one in your wallet.",
 	grant.AttestorInactive: "The organisation that confirmed your number is no longer accredited.",
 	grant.FalseLink:        "Your mobile number confirmation is not valid.",
-	unknownProduct:         "We don't sell that product.",
 }
 
 // Status returns the page's HTTP status.
@@ -80,6 +93,7 @@ type view struct {
 	Products      map[string]float64
 	Spent         []spending // largest first
 	Total         float64
+	Summed        int // files that have purchases
 	Skipped       int // files that have no purchases
 	Foreign       int // purchases that are not in euros
 }
@@ -89,17 +103,30 @@ type spending struct {
 	Euros float64
 }
 
+// message explains the page's error or result to the customer. It is empty if there is nothing to say.
+func (p Page) message() string {
+	reason := grant.ReasonOf(p.Err)
+	temporary := p.Status() == http.StatusServiceUnavailable
+	switch {
+	case p.Accepted != nil:
+		return "Thank you for accepting our offer. You will receive " + p.Accepted.Consideration.String() + "."
+	case p.Err == nil:
+		return ""
+	case temporary && p.Step == Buying:
+		return "We can't reach your vault right now, so your purchase may not have been saved. Check your purchases before you buy again."
+	case temporary:
+		return "We can't reach your vault or the registry right now. Please try again in a moment."
+	case p.Step == SharingNumber && reason == company.Denied:
+		return "You declined to share your mobile number."
+	case p.Step == SharingNumber:
+		return cmp.Or(numberMessages[reason], "We couldn't confirm your mobile number.")
+	}
+	return cmp.Or(messages[reason], "We no longer have access to your vault.")
+}
+
 func viewOf(p Page) view {
-	v := view{Page: p, Name: Name, Products: products}
+	v := view{Page: p, Name: Name, Products: products, Message: p.message()}
 	v.Retry = p.Status() == http.StatusServiceUnavailable
-	if v.Retry {
-		v.Message = "We can't reach your vault or the registry right now. Please try again in a moment."
-	} else if p.Err != nil {
-		v.Message = cmp.Or(messages[grant.ReasonOf(p.Err)], "We no longer have access to your vault.")
-	}
-	if p.Accepted != nil {
-		v.Message = "Thank you for accepting our offer. You will receive " + p.Accepted.Consideration.String() + "."
-	}
 
 	sums := map[string]float64{}
 	for _, purchase := range p.Purchases {
@@ -115,6 +142,7 @@ func viewOf(p Page) view {
 			v.Skipped++
 			continue
 		}
+		v.Summed++
 		for what, euros := range amounts {
 			sums[what] += euros
 		}

@@ -16,8 +16,18 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// The shop's page sums purchases in euros. Each of Alice's costs 20.00, and each POST /buy adds olive oil for €11.
-func TestShopReadsAndAppendsPurchases(t *testing.T) {
+// customer is Alice's browser at the shop.
+type customer struct {
+	t       *testing.T
+	shop    *Shop
+	site    http.Handler
+	cookies map[string]string
+	vault   *gatetest.Vault
+	approve func(*grant.Request) string // returns the URL to which her wallet sends her
+}
+
+// Each of Alice's purchases costs 20.00, and each POST /buy adds olive oil for €11.
+func newCustomer(t *testing.T) *customer {
 	w := gatetest.New(t)
 	v := w.Vault(nil)
 	org := w.Company(nil)
@@ -34,51 +44,96 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-
-	c := company.New(org.Signer, r, company.Options{})
-	defer c.Close()
-	site := (&Shop{
-		URL:      "https://shop.example",
-		Wallet:   "https://wallet.example/",
-		Company:  c,
-		Resolver: r,
-		Show:     ShowHTML,
-	}).Handler()
-	var cookie string
-
-	// visit sends a request to the shop, and checks that the page has each wanted text.
-	visit := func(method, address string, want ...string) http.Header {
-		t.Helper()
-		request := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil")))
-		answer := httptest.NewRecorder()
-		request.Header = http.Header{"Cookie": {cookie}, "Content-Type": {"application/x-www-form-urlencoded"}}
-		site.ServeHTTP(answer, request)
-		for _, text := range want {
-			if !strings.Contains(answer.Body.String(), text) {
-				t.Errorf("%s lacks %q:\n%s", address, text, answer.Body)
-			}
-		}
-		return answer.Header()
+	note := vault.Upload{Body: strings.NewReader(`{"added":{}}`), Size: -1}
+	if err := alice.At(v).Put(t.Context(), path, "imports/1.purchase.amazon.json", note); err != nil {
+		t.Fatal(err)
 	}
 
-	// connect approves the shop's request at route, and checks the page to which Alice returns.
-	connect := func(route string, want ...string) {
-		t.Helper()
-		asked := visit("GET", route)
-		cookie, _, _ = strings.Cut(asked.Get("Set-Cookie"), ";")
-		request := rogue.Must(grant.ParseLink(asked.Get("Location")))
-		visit("GET", request.Approved(alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))), want...)
+	c := company.New(org.Signer, r, company.Options{})
+	t.Cleanup(func() { c.Close() })
+	s := &Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c, Resolver: r, Show: ShowHTML}
+	approve := func(request *grant.Request) string {
+		return request.Approved(alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now())))
+	}
+	return &customer{t: t, shop: s, site: s.Handler(), cookies: map[string]string{}, vault: v, approve: approve}
+}
+
+// visit sends a request to the shop, and checks that the page has each wanted text.
+func (c *customer) visit(method, address string, want ...string) *httptest.ResponseRecorder {
+	c.t.Helper()
+	request := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil")))
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	for name, value := range c.cookies {
+		request.AddCookie(&http.Cookie{Name: name, Value: value})
+	}
+
+	answer := httptest.NewRecorder()
+	c.site.ServeHTTP(answer, request)
+	for _, cookie := range answer.Result().Cookies() {
+		c.cookies[cookie.Name] = cookie.Value
+	}
+	for _, text := range want {
+		if !strings.Contains(answer.Body.String(), text) {
+			c.t.Errorf("%s lacks %q:\n%s", address, text, answer.Body)
+		}
+	}
+	return answer
+}
+
+// request returns the request that the shop makes at route.
+func (c *customer) request(route string) *grant.Request {
+	return rogue.Must(grant.ParseLink(c.visit("GET", route).Header().Get("Location")))
+}
+
+// connect approves the shop's request at route, and checks the page to which Alice returns.
+func (c *customer) connect(route string, want ...string) {
+	c.t.Helper()
+	c.visit("GET", c.approve(c.request(route)), want...)
+}
+
+func TestShopReadsAndAppendsPurchases(t *testing.T) {
+	c := newCustomer(t)
+	if page := c.visit("GET", "/", `href="/ask-records">Connect your passport`); strings.Contains(page.Body.String(), `"/ask"`) {
+		t.Error("the home page offers a second way to share")
 	}
 
 	// A grant of records covers the last year.
-	connect("/ask-records", "€20.00, mostly on &lt;b&gt;Tea", "2 purchases since 20", "leaves out 1 not paid in euros.")
-	visit("POST", "/buy")
-	visit("GET", "/", "€31.00", "3 purchases since", ", including 1 from this shop.")
+	c.connect("/ask-records", "€20.00, mostly on &lt;b&gt;Tea", "2 purchases since 20", "leaves out 1 not paid in euros.")
+	c.visit("POST", "/buy")
+	c.visit("GET", "/", "€31.00", "3 purchases since", ", including 1 from this shop.")
 
 	// A grant of files also covers the old purchase: 20 + 20 + 11. The fixture's file a.txt cannot be read as purchases.
-	connect("/ask", "€51.00", "4 purchases, including 1 from", "We skipped 1 file ")
-	visit("POST", "/buy")
-	visit("GET", "/", "€62.00", "4 purchases, including 1 from")
+	c.connect("/ask", "€51.00", "4 purchases, including 1 from", "We skipped 1 file ")
+	c.visit("POST", "/buy")
+	c.visit("GET", "/", "€62.00", "4 purchases, including 1 from", "also includes 1 other file.")
+}
+
+func TestDeclinedNumberKeepsCustomerConnected(t *testing.T) {
+	c := newCustomer(t)
+	c.connect("/ask-records", "Your purchases")
+
+	request := &grant.Request{Ask: grant.Ask{State: "number", Links: []grant.LinkAsk{{Kind: grant.LinkMobile}}}}
+	c.shop.keep("number", visit{request: request})
+	c.cookies[numberCookie] = "number"
+	c.visit("GET", "/confirmed?state=number&error=access_denied", "You declined to share your mobile number.", "€20.00", "Buy Olive oil")
+}
+
+func TestBuyGivesUpOnStalledVault(t *testing.T) {
+	c := newCustomer(t)
+	c.connect("/ask-records", "Your purchases")
+	c.shop.timeout = 50 * time.Millisecond
+	resume := make(chan struct{})
+	defer close(resume)
+	c.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-resume }))
+
+	began := time.Now()
+	c.visit("POST", "/buy", "may not have been saved", "Try again")
+	if waited := time.Since(began); waited > time.Minute {
+		t.Errorf("Buy waited for %v: expected the shop's own timeout to end that", waited)
+	}
+	if again := c.visit("GET", "/buy"); again.Header().Get("Location") != "/" {
+		t.Errorf("Try again gives %d %s: expected the home page", again.Code, again.Body)
+	}
 }
 
 func TestSinceCoversTwelveMonths(t *testing.T) {

@@ -32,6 +32,9 @@ const (
 const (
 	cookieName = "corner-shop"
 	maxVisits  = 10_000
+
+	// pageTimeout bounds the wait for a vault, which the company library would otherwise retry for minutes.
+	pageTimeout = 20 * time.Second
 )
 
 // Shop serves the site. Set its exported fields, then call Handler.
@@ -41,6 +44,8 @@ type Shop struct {
 	Company  *company.Company
 	Resolver *resolver.Resolver
 	Show     func(http.ResponseWriter, *http.Request, Page) // such as ShowHTML
+
+	timeout time.Duration // of one page
 
 	mu     sync.Mutex
 	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the signed grant there
@@ -58,18 +63,22 @@ var errNoVisit = grant.Errorf(company.WrongAnswer, "this browser has no pending 
 // Handler returns the site.
 func (s *Shop) Handler() http.Handler {
 	s.visits = map[string]visit{}
+	s.timeout = pageTimeout
 	mux := http.NewServeMux()
 	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"GET /{$}": s.home, "GET /ask-records": s.askRecords, "GET /ask": s.askStrand, "GET /back": s.back, "GET /read": s.read,
 		"POST /buy": s.buy, "GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if err := handle(w, r); err != nil {
+			ctx, cancel := context.WithTimeout(r.Context(), s.timeout)
+			defer cancel()
+			if err := handle(w, r.WithContext(ctx)); err != nil {
 				s.Show(w, r, Page{Err: err})
 			}
 		})
 	}
 
+	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // "Try again" after a failed purchase
 	s.offer(mux)
 	return caching.OffByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
@@ -93,8 +102,8 @@ func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
 	return s.ask(w, r, []string{Shape}, Since(time.Now()))
 }
 
-// askStrand requests all files of the customer's strand. This also works with wallets and vaults
-// that do not support shapes.
+// askStrand requests all files of the customer's strand. The manual uses it to show a grant of plain files,
+// and the shop's pages do not link to it.
 func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error { return s.ask(w, r, nil, "") }
 
 // ask signs a request, keeps it in a new session, and sends the browser to the wallet.
@@ -143,14 +152,22 @@ func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
 	if v.access == nil {
 		return errNoVisit
 	}
-	page, err := readVault(r.Context(), v.access)
+	page, err := s.purchasesPage(r.Context(), v.access)
 	if err != nil {
 		return err
 	}
-	page.Vault = s.vaultOf(r.Context(), v.access.Grant())
-	page.Row = s.Wallet + "#/company/" + string(v.access.Grant().Grantee.ID)
 	s.Show(w, r, page)
 	return nil
+}
+
+func (s *Shop) purchasesPage(ctx context.Context, access *company.Access) (Page, error) {
+	page, err := readVault(ctx, access)
+	if err != nil {
+		return Page{}, err
+	}
+	page.Vault = s.vaultOf(ctx, access.Grant())
+	page.Row = s.Wallet + "#/company/" + string(access.Grant().Grantee.ID)
+	return page, nil
 }
 
 func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
@@ -158,11 +175,12 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 	if v.access == nil {
 		return errNoVisit
 	}
-	err := addPurchase(r.Context(), v.access, r.PostFormValue("product"))
-	if err == nil {
-		http.Redirect(w, r, "/", http.StatusSeeOther)
+	if err := addPurchase(r.Context(), v.access, r.PostFormValue("product")); err != nil {
+		s.Show(w, r, Page{Err: err, Step: Buying})
+		return nil
 	}
-	return err
+	http.Redirect(w, r, "/", http.StatusSeeOther)
+	return nil
 }
 
 // visitOf finds a visit only by its cookie. If it used a value from the URL, an attacker could attach a grant to someone
