@@ -7,8 +7,10 @@ import { test } from 'node:test'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../../registry/client/js/index.js'
 import { devices, effects, keysAboveSheet, trustedKeys, trustedSheets } from '../page/model/history.js'
 import { detectLoss, revivedSheet } from '../page/model/loss.js'
-import { firstSuspect, isFamiliar } from '../page/model/recent.js'
-import { readSheet, typedSheet } from '../page/model/sheet-input.js'
+import { canBeKept } from '../page/model/move-grants.js'
+import { advise, recentDevices } from '../page/model/recent.js'
+import { checkCopy, readSheet, typedSheet } from '../page/model/sheet-input.js'
+import { hasUnfinishedSheet, noteUnfinishedSheet } from '../page/model/unfinished-sheet.js'
 import german from '../page/texts/de.js'
 
 const wordList = process.argv[2].split(' ')
@@ -81,7 +83,11 @@ function history(...steps) {
   const changes = []
   for (const { signer, rotation, strands = [] } of [...setUp, ...steps]) {
     const seq = changes.length
-    const record = { rotation, keys: seq > 0 ? ['grant'] : [], strands: strands.map((digest) => ({ '...': digest })) }
+    const record = {
+      rotation,
+      keys: seq > 0 ? [{ key: 'grant' }] : [],
+      strands: strands.map((digest) => ({ '...': digest })),
+    }
     const base = changes.at(-1)?.record ?? record
     changes.push({ name: `c${seq}`, seq, act: seq > 0 ? 'update' : 'create', signer, time: 1, base, record })
   }
@@ -107,39 +113,92 @@ const accreditedVaults = new Map([['one'], ['two']])
 const addSheet = { signer: 'phone', rotation: ['sheet', 'phone'] }
 const addDiary = { ...addSheet, strands: ['original'] }
 
-// `step` is the last change, as it differs from addDiary. `suspect`: it looks like a thief's. `familiar`: it needs no
-// review if no device was lost.
+// `step` is the last change, as it differs from addDiary. `advice` is that of a recovery, if all earlier changes are
+// confirmed.
 const cases = [
-  { step: { strands: ['tagged'] }, kind: 'strand.edited', suspect: false, familiar: true },
-  { step: { strands: ['moved'] }, kind: 'strand.moved', suspect: false, familiar: true },
-  { step: { strands: ['unaccredited'] }, kind: 'strand.moved', suspect: true, familiar: true },
-  { step: { strands: ['public'] }, kind: 'strand.published', suspect: true, familiar: true },
-  { step: { strands: ['swapped'] }, kind: 'strand.replaced', suspect: true, familiar: true },
-  { step: { strands: ['decoy'] }, kind: 'strand.removed', suspect: true, familiar: true },
-  { step: { rotation: ['sheet', 'phone', 'thief'] }, kind: 'device.added', suspect: true, familiar: false },
-  { step: { rotation: ['phone'] }, kind: 'sheet', suspect: true, familiar: false },
-  { step: { rotation: ['new', 'phone'] }, kind: 'sheet.replaced', suspect: true, familiar: false },
-  { step: { signer: 'thief', strands: ['tagged'] }, kind: 'strand.edited', suspect: true, familiar: false },
+  { step: { strands: ['tagged'] }, kind: 'strand.edited', advice: 'unsure' },
+  { step: { strands: ['moved'] }, kind: 'strand.moved', advice: 'unsure' },
+  { step: { strands: ['unaccredited'] }, kind: 'strand.moved', advice: 'undo' },
+  { step: { strands: ['public'] }, kind: 'strand.published', advice: 'undo' },
+  { step: { strands: ['swapped'] }, kind: 'strand.replaced', advice: 'unsure' },
+  { step: { strands: ['decoy'] }, kind: 'strand.removed', advice: 'unsure' },
+  { step: { rotation: ['sheet', 'phone', 'thief'] }, kind: 'device.added', advice: 'undo' },
+  { step: { rotation: ['phone'] }, kind: 'sheet', advice: 'undo' },
+  { step: { rotation: ['new', 'phone'] }, kind: 'sheet.replaced', advice: 'undo' },
+  { step: { signer: 'thief', strands: ['tagged'] }, kind: 'strand.edited', advice: 'undo' },
 ]
+
+const evidenceOf = (changes, confirmed = []) => ({
+  known,
+  vaults: accreditedVaults,
+  own: trustedKeys(changes),
+  sheets: trustedSheets(changes),
+  confirmed,
+})
+const recovery = { sheet: 'sheet', keepsDevices: false }
 
 const kindsOf = (change) => effects(change, known).map(({ kind }) => kind)
 
-for (const { step, kind, suspect, familiar } of cases) {
+for (const { step, kind, advice } of cases) {
   test(`the change ${JSON.stringify(step)} is classified`, () => {
     const changes = history(addSheet, addDiary, { ...addDiary, ...step })
     const undoable = changes.slice(-2)
-    const last = changes.at(-1)
-    const evidence = { known, vaults: accreditedVaults, own: trustedKeys(changes), confirmed: [] }
+    const adviceIf = (...confirmed) => advise(undoable, evidenceOf(changes, confirmed), recovery)
 
     deepStrictEqual(changes.slice(1).map(kindsOf), [['device.added'], ['sheet.added'], ['strand.added'], [kind]])
-    strictEqual(firstSuspect(undoable, evidence), suspect ? last : undefined)
-    strictEqual(isFamiliar(last, evidence), familiar)
+    deepStrictEqual(adviceIf('c3'), advice === 'undo' ? { kind: advice, change: changes[4] } : { kind: advice })
 
-    // A confirmed change is never suspect, and an unseen one is never familiar.
-    strictEqual(firstSuspect(undoable, { ...evidence, confirmed: [last.name] }), undefined)
-    strictEqual(isFamiliar(last, { ...evidence, seen: last.seq - 1 }), false)
+    // The holder must decide about an unconfirmed change that would be kept.
+    strictEqual(adviceIf().kind, advice === 'undo' ? 'atLeast' : 'unsure')
+    if (!kind.startsWith('sheet')) strictEqual(adviceIf('c3', 'c4').kind, 'keep')
   })
 }
+
+test('undoing the removal of a device is recommended only if all other devices go', () => {
+  const changes = history(
+    addSheet,
+    { signer: 'sheet', rotation: ['sheet', 'phone', 'tablet'] },
+    { signer: 'tablet', rotation: ['sheet', 'tablet'] },
+  )
+  const adviceIf = (keepsDevices) => advise(changes.slice(-1), evidenceOf(changes), { sheet: 'sheet', keepsDevices })
+  strictEqual(adviceIf(true).kind, 'regain')
+  strictEqual(adviceIf(false).kind, 'undo')
+})
+
+test("a move by a device that the sheet's finder has added is not kept by default", () => {
+  const finder = { signer: 'sheet', rotation: ['sheet', 'finder'], strands: ['original'] }
+  const changes = history(addSheet, addDiary, finder, { ...finder, signer: 'finder', strands: ['moved'] })
+  changes[4].time = 100
+
+  strictEqual(advise(changes.slice(-1), evidenceOf(changes), recovery).kind, 'unsure')
+  deepStrictEqual([...recentDevices(evidenceOf(changes), 50)], ['finder'])
+})
+
+test('a handwritten copy passes only without any mistake', () => {
+  const check = (number, typedWords) => checkCopy(sheet, { id: number, words: typedWords.join(' ') }, wordList)
+  check(id.toUpperCase().replace(/.{4}/g, '$& '), words)
+
+  for (let i = id.length - 56; i < id.length; i++) {
+    throws(() => check(id.slice(0, i) + (id[i] === 'a' ? 'b' : 'a') + id.slice(i + 1), words), `character ${i}`)
+  }
+  for (const [i, word] of words.entries()) {
+    throws(() => check(id, words.with(i, word === 'zoo' ? 'able' : 'zoo')), { key: 'error.sheet.wrong' })
+  }
+})
+
+test('a replacement is unfinished only while the passport has the old sheet', () => {
+  const before = passportOf(history(addSheet))
+  noteUnfinishedSheet(before.id, 'sheet', 'shown')
+  ok(hasUnfinishedSheet(before))
+  ok(!hasUnfinishedSheet(passportOf(history(addSheet, { signer: 'sheet', rotation: ['other', 'laptop'] }))))
+})
+
+test('a grant cannot be kept at a vault that its strand has left', () => {
+  const session = { strands: [disclosure('original')], strandsListed: true }
+  ok(canBeKept(session, { content: { aud: 'one', paths: ['a'] } }))
+  ok(!canBeKept(session, { content: { aud: 'two', paths: ['a'] } }))
+  ok(!canBeKept(session, { content: { aud: 'one', paths: ['a', 'b'] } }))
+})
 
 test("a thief's replacement sheet is not trusted, nor is the device that it adds", () => {
   const changes = history(

@@ -76,8 +76,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
 
   // 2. The shop gets more grants, at two vaults, and still has one row.
   const appendGrant = await grantOne(phone, { detail: { actions: ['append'] } })
-  await phone.page.goto(testbed.shop.url)
-  await followLink(phone, 'Connect your passport')
+  await phone.page.goto(`${testbed.shop.url}/ask`)
   await unlockWallet(phone)
   await press(phone, msg('request.yes'))
   await followLink(phone, 'Manage our access')

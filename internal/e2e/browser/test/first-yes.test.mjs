@@ -372,6 +372,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
     'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n' +
       '2026-02-15,Bakery,-4.20,EUR\n2026-03-15,Salary,2000.00,EUR\n',
   )
+  await phone.page.getByLabel(msg('import.q.sign')).selectOption('received')
   await press(phone, msg('continue'))
   await waitForText(
     phone,
@@ -429,6 +430,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
     'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n',
   )
   await phone.page.getByLabel(msgLike('first.export')).setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer })
+  await phone.page.getByLabel(msg('import.q.sign')).selectOption('received')
   await press(phone, msg('continue'))
   await phone.page.getByText(msg('request.look')).click()
   await phone.page.getByLabel(msg('request.since')).selectOption('2026-02')
@@ -489,7 +491,7 @@ test('the first yes in Firefox', async (t) => {
   )
   await browser.press(msg('begin.sheet.done'))
   await browser.says(msg('begin.words'))
-  for (const name of await browser.run('return [...document.querySelectorAll("main input")].map((e) => e.name)')) {
+  for (const name of await browser.run('return [...document.querySelectorAll("main textarea")].map((e) => e.name)')) {
     await browser.fill(name, sheetAnswer({ id, words }, name))
   }
 

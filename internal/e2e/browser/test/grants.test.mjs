@@ -20,7 +20,6 @@ import {
   answerDialog,
   closeTab,
   createPassport,
-  followLink,
   press,
   reopen,
   unlockWallet,
@@ -33,8 +32,7 @@ const consentTitle = msg('request.title', { company: 'Corner Shop' })
 const markup = '"><img src=x onerror=alert(1)>'
 
 async function connect(phone) {
-  await phone.page.goto(testbed.shop.url)
-  await followLink(phone, 'Connect your passport')
+  await phone.page.goto(`${testbed.shop.url}/ask`)
 }
 
 /** Presses Tab until a control has the focus, and then Enter. */

@@ -164,6 +164,9 @@ async function purchasesUnder(grant) {
 
 const coffees = (from, to) => countDown(from, to).map((ago) => `Coffee ${month(ago)}`)
 
+/** Says that an amount without a minus sign is money received. */
+const answerSign = (phone) => phone.page.getByLabel(msg('import.q.sign')).selectOption('received')
+
 test('she imports an export, sees her chart, and the shop gets the last year and nothing else', async () => {
   const phone = await newPhone()
   const sent = await recordRequests(phone)
@@ -214,7 +217,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
 
   // The shop asks for twelve months, in which ten of the orders lie.
   await phone.page.goto(testbed.shop.url)
-  await followLink(phone, 'Share a year of purchases')
+  await followLink(phone, 'Connect your passport')
   await unlockWallet(phone)
   await waitForText(phone, msg('terms.shapes.since', { records: msg('shapes.purchase'), month: monthName(11) }))
   await waitForText(
@@ -275,19 +278,19 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await waitForScreen(phone, msg('import.ask'))
   const visibleFields = () =>
     phone.page.locator('main :is(select, input):visible').evaluateAll((all) => all.map(({ id }) => id))
-  assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-currency'])
+  assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-sign', 'import-0-currency'])
 
   await checkScreen(phone.page, 'import-open-questions')
   await press(phone, msg('continue'))
   await waitForError(phone, msg('error.import.open'))
   await phone.page.getByLabel(msg('import.q.dateOrder')).selectOption('dmy')
   await phone.page.getByLabel(msg('import.q.currency')).selectOption('EUR')
+  await answerSign(phone)
   await waitForText(phone, '3 Apr 2025')
-  assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-currency'])
+  assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-sign', 'import-0-currency'])
 
   await phone.page.getByText(msg('import.change')).click()
   await phone.page.getByLabel(msg('import.column.name')).selectOption('1')
-  await phone.page.getByLabel(msg('import.q.sign')).selectOption('received')
   await phone.page
     .locator('.row', { hasText: markup })
     .filter({ hasText: '3 Apr 2025' })
@@ -345,11 +348,11 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
   await press(phone, msg('continue'))
   await waitForError(phone, msg('error.import.open'))
   await phone.page.getByLabel(msg('import.doubt.status', { text: 'Bounced' })).selectOption('unbooked')
+  await answerSign(phone)
   await press(phone, msg('continue'))
   await waitForScreen(phone, msg('import.found'))
   assert.deepEqual(await sums(), ['128.20', '660.00'])
 
-  await waitForText(phone, msg('import.note.sign'))
   await press(phone, msg('import.turn'))
   await waitForText(phone, msg('import.as.spent'))
   assert.deepEqual(await sums(), ['660.00', '128.20'])
@@ -388,6 +391,7 @@ test('she imports a workbook with an unknown status and damaged letters', async 
   await waitForText(phone, msg('import.column.also', { name: 'Memo' }))
   await phone.page.getByLabel(msg('import.doubt.status', { text: 'Kirjattu' })).selectOption('booked')
   await phone.page.getByLabel(msg('import.doubt.status', { text: 'Odottaa' })).selectOption('unbooked')
+  await answerSign(phone)
   await press(phone, msg('continue'))
 
   await waitForScreen(phone, msg('import.found'))
@@ -414,15 +418,18 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
   await waitForText(phone, '2026-03-03 · Inn · -18.00')
   await checkScreen(phone.page, 'import-currency')
   await currency.selectOption('yes')
+  await answerSign(phone)
   await press(phone, msg('continue'))
-  await waitForText(phone, msg('import.assumed.balance'))
-  await checkScreen(phone.page, 'import-assumed')
+  await waitForError(phone, msg('error.import.open')) // nothing is preselected for the doubtful row
+  await checkScreen(phone.page, 'import-doubts')
+  await phone.page.getByLabel(msg('import.doubt.row')).selectOption('balance')
+  await press(phone, msg('continue'))
   await confirmImport(phone, 2)
 
   // The same file with other answers replaces the first import.
   await press(phone, msg('import.more'))
   await readExport(phone, file)
-  await press(phone, msg('import.assumed.change'))
+  await press(phone, msg('import.change'))
   await currency.selectOption('no')
   await phone.page.getByLabel(msg('import.doubt.row')).selectOption('payment')
   await press(phone, msg('continue'))
@@ -440,8 +447,9 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
     'Date,Text,Amount,Currency,Amount EUR\n2026-04-02,Bus,-250,EUR,-250\n2026-04-03,Cab,-2000,USD,-1800',
   )
   await phone.page.getByLabel(msg('import.doubt.unit')).selectOption('cents')
+  await phone.page.getByLabel(msg('import.doubt.conversion', { currency: 'EUR' })).selectOption('converted')
+  await answerSign(phone)
   await press(phone, msg('continue'))
-  await waitForText(phone, msg('import.assumed.converted', { currency: 'EUR' }))
   assert.equal(await readFact(phone, msg('import.fact.out')), '€20.50')
 })
 

@@ -127,10 +127,11 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
   await tabToAndPress(msg('country.test', { code: 'XY' }), 'ArrowDown')
   await tabToAndPress(msg('continue'))
   const { id, words } = await readSheet(phone)
+  await tabToAndPress(msg('begin.save'))
   await tabToAndPress(msg('begin.sheet.done'))
   await waitForScreen(phone, msg('begin.words'))
 
-  // The check asks for three words. Their first four letters suffice, in any case.
+  // The check of a saved sheet asks for three words. Their first four letters suffice, in any case.
   for (let i = 0; i < 3; i++) {
     await phone.page.keyboard.press('Tab')
     const position = Number((await phone.page.locator(':focus').getAttribute('name'))?.slice(1))
@@ -165,7 +166,15 @@ test('a wrong word, a lost answer and a reload lose nothing of a new passport', 
   )
   await waitForError(phone, msgLike('error.sheet.wrong'))
 
-  // Each of the three groups of the identifier is checked: one from each half, and the last.
+  // A handwritten sheet is checked whole, even its first group.
+  await confirmSheet(phone, sheet.words, sheet.id.replace(':bciq', ':bcjq'))
+  await waitForError(phone, msg('error.sheet.group'))
+  await press(phone, msg('begin.words.back'))
+  await press(phone, msg('begin.save'))
+  await press(phone, msg('begin.sheet.done'))
+  await checkScreen(phone.page, 'begin-spot-check')
+
+  // Of a saved sheet, three groups of the identifier are checked: one from each half, and the last.
   const prefixLength = sheet.id.lastIndexOf(':') + 1
   for (const [from, to] of [
     [4, 28],
@@ -294,7 +303,7 @@ test('the command line takes over a passport of the browser, from the saved shee
   await press(phone, msg('passkey.create'))
   await press(phone, msg('firstVault.later'))
 
-  await dcann('wallet recover --yes of-browser.txt', { wallet: 'of-browser' })
+  await dcann('wallet recover --yes --undo none of-browser.txt', { wallet: 'of-browser' })
   assert.equal((await recordOf(id)).seq, 2)
   await phone.open('#/safety')
   await phone.page.reload()

@@ -78,9 +78,10 @@ test('a new sheet locks out the old one and its finder, and works in both wallet
   assert.match(readFileSync(join(testbed.dir, 'from-browser.txt'), 'utf8'), /^# Date: .*\d{4}$/m)
   await checkNewSheet(phone)
   await checkScreen(phone.page, 'replace-passkey')
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
   await waitForText(phone, msg('replace.final'))
   await waitForText(phone, msg('replace.keepOld'))
+  assert.equal((await phone.passkeys()).length, 1, 'the earlier passkey is forgotten')
   await checkScreen(phone.page, 'replace-done', { first: true })
 
   const { record, finalAt } = await recordOf(old.id)
@@ -170,9 +171,20 @@ test('no interruption of a replacement leaves the holder without a sheet, or wit
     body: JSON.stringify({ type: 'https://dcann.org/problems/quota', status: 429 }),
   }
   await phone.page.route(operations, (route) => route.fulfill(overQuota))
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
   await waitForError(phone, msgLike('error.replace.quota'))
   assert.equal(await sheetKey(), firstKey)
+  await phone.page.unroute(operations)
+
+  // The quota refuses only the second operation, by which the new sheet signs too.
+  let sent = 0
+  await phone.page.route(operations, (route) => {
+    if (route.request().method() === 'POST') sent++
+    return sent > 1 ? route.fulfill(overQuota) : route.continue()
+  })
+  await press(phone, msg('replace.confirm'))
+  await waitForError(phone, msgLike('error.replace.quotaAfter'))
+  assert.notEqual(await sheetKey(), firstKey)
   await phone.page.unroute(operations)
 
   // The registry takes the operation, and its response is lost. Pressing again finishes the replacement.
@@ -180,11 +192,11 @@ test('no interruption of a replacement leaves the holder without a sheet, or wit
     await route.fetch()
     await route.abort()
   })
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
   await waitForError(phone, msg('error.unanswered'))
   await waitForText(phone, msg('replace.keepBoth'))
   await phone.page.unroute(operations)
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
   await waitForText(phone, msg('replace.final'))
   const secondKey = await sheetKey()
   assert.notEqual(secondKey, firstKey)
@@ -246,7 +258,7 @@ test('a key above the sheet is named, and a replacement that it can undo is not 
   await beginReplacing(phone, sheet)
   await press(phone, msg('replace.create'))
   await checkNewSheet(phone)
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
   await waitForText(phone, msgLike('replace.notFinal'))
   await checkScreen(phone.page, 'replace-not-final')
 

@@ -44,7 +44,7 @@ async function passportAtHost(id) {
 /** @type {(phone: Phone, sheet: import('./steps-passport.mjs').Sheet) => Promise<void>} */
 async function addDevice(phone, sheet) {
   await phone.open('#/add-device')
-  await typeSheet(phone, sheet)
+  await typeSheetAndKeepChanges(phone, sheet, msg('passkey.title'))
   await press(phone, msg('passkey.create'))
   await waitForSignIn(phone)
 }
@@ -139,7 +139,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await waitForText(unlistedDevice, msg('repair.needsSheet'))
   await checkScreen(unlistedDevice.page, 'repair-sheet')
   await followLink(unlistedDevice, msg('repair.sheet'))
-  await typeSheet(unlistedDevice, secondSheet)
+  await typeSheetAndKeepChanges(unlistedDevice, secondSheet, msg('passkey.title'))
   await press(unlistedDevice, msg('passkey.create'))
   await waitForText(unlistedDevice, msg('change.strand.added', { vault: 'Vault One', names: 'Notes' }))
   await press(unlistedDevice, msg('repair.sign'))
@@ -200,7 +200,7 @@ test('a replacement of the sheet is repeated after a restore, and a recovery kee
   await createOnlyPasskey(phone)
   await waitForError(phone, msg('error.unanswered'))
   await phone.page.unroute('**/v1/operations')
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
   await waitForText(phone, msg('replace.final'))
 
   saveSheet('replaced.txt', old)

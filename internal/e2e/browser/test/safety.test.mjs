@@ -11,6 +11,7 @@ import {
   createPassport,
   expandOtherOptions,
   followLink,
+  keepAllChanges,
   press,
   reopen,
   typeSheet,
@@ -34,8 +35,7 @@ const recordOf = (country, id) => fetchJSON(`${testbed[country].url}/v1/records/
  */
 async function connectShop(phone, signIn) {
   await phone.context.clearCookies()
-  await phone.page.goto(testbed.shop.url)
-  await followLink(phone, 'Connect your passport')
+  await phone.page.goto(`${testbed.shop.url}/ask`)
   await expandOtherOptions(phone)
 
   const result = await signIn()
@@ -97,7 +97,7 @@ for (const prf of [true, false]) {
     )
     await tablet.open('#/add-device')
     await typeSheet(tablet, sheet)
-    await waitForScreen(tablet, msg('passkey.title')) // it asks nothing about the folder that the holder has added
+    await keepAllChanges(tablet)
     await createPasskey(tablet, prf)
     await waitForSignIn(tablet)
 
@@ -180,6 +180,9 @@ for (const prf of [true, false]) {
 
     await reopen(stolenPhone, '#/data')
     await stolenPhone.page.getByText(msg('safety.removed')).waitFor()
+    await maybeCheck(stolenPhone, 'earlier-passkey')
+    await press(stolenPhone, msg('safety.newerPasskey'))
+    await waitForScreen(stolenPhone, msg('welcome.back'))
   })
 
   test(`a passport moves to another country with its grant, although she is interrupted, ${variant}`, async () => {
@@ -321,6 +324,7 @@ test('a new phone names each change, mends the number, and says what an undo cos
   const phone = await newPhone()
   const sheet = await createPassport(oldPhone)
   await addFolder(oldPhone, 'Diary')
+  await grantOne(oldPhone)
   await chooseVault(oldPhone, 'Vault Two')
   await press(oldPhone, msg('moveVault.go'))
   await waitForScreen(oldPhone, msg('moveVault.done', { to: 'Vault Two' }))
@@ -358,7 +362,9 @@ test('a new phone names each change, mends the number, and says what an undo cos
   assert.equal(countSearches(), 4, 'each of two tries asks each of two countries once')
   assert.deepEqual(await titles(phone), wantTitles)
   assert.equal(await phone.page.getByText(msg('change.hers'), { exact: true }).count(), 0)
-  assert.ok(await phone.page.getByLabel(msg('recover.changes.none')).isChecked())
+  assert.equal(await phone.page.getByRole('radio', { checked: true }).count(), 0)
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.recover.choose'))
   await checkScreen(phone.page, 'recover-named')
 
   await visit(phone, '#/help', msg('help'))
@@ -391,6 +397,9 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await waitForText(phone, msgFirst('undo.strand.added', { names: 'Notes', vault: 'Vault Two' }))
   await checkScreen(phone.page, 'recover-cost')
   await createPasskey(phone, true)
+  await waitForText(phone, msg('review.lost', { companies: 'Corner Shop' }))
+  assert.equal(await phone.page.getByRole('checkbox').count(), 0)
+  await checkScreen(phone.page, 'review-lost')
   await followLink(phone, msg('review.deleted.link'))
   await press(phone, rowButton('deleted.back', 'Diary'))
   await phone.page.getByText(msg('deleted.done', { name: 'Diary' })).waitFor()

@@ -228,7 +228,10 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   assert.deepEqual(record.rotation[0], after.record.rotation[0])
   assert.equal(record.rotation.includes(before.record.rotation[0]), false)
 
-  assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'later' }), id)
+  assert.equal(
+    await dcann(['wallet', 'recover', '--keep-keys', '--yes', '--undo', 'none', file], { wallet: 'later' }),
+    id,
+  )
   assert.match(await dcann('vault ls records-purchase', { wallet: 'later' }), /purchase\//)
 })
 
@@ -312,7 +315,10 @@ test('the throw-away key has no power after the handover, whatever has interrupt
 
   assert.deepEqual(refusals, ['forbidden', 'forbidden', 'forbidden'])
 
-  assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'second' }), id)
+  assert.equal(
+    await dcann(['wallet', 'recover', '--keep-keys', '--yes', '--undo', 'none', file], { wallet: 'second' }),
+    id,
+  )
   const { record, undone = [] } = await recordOf(id)
   assert.equal(record.rotation.length, 3)
   assert.deepEqual(undone, [])

@@ -4,7 +4,7 @@ import { checkScreen, newPhone, register, test, testbed } from '../lib/index.mjs
 import { msg, rowButton } from '../lib/texts.mjs'
 import { addFolder, openAsGrantee, requestLink, waitForText } from './steps-grants.mjs'
 import { grantOne } from './steps-move.mjs'
-import { answerDialog, createPassport, followLink, press, reopen, visit, waitForScreen } from './steps-passport.mjs'
+import { answerDialog, createPassport, press, reopen, visit, waitForScreen } from './steps-passport.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
@@ -43,8 +43,7 @@ async function assertConsentFits(phone) {
 
 test("the shop's retention and the buttons fit a small phone, in each language", async () => {
   const phone = await newPhone({ viewport })
-  await phone.page.goto(testbed.shop.url)
-  await followLink(phone, 'Connect your passport')
+  await phone.page.goto(`${testbed.shop.url}/ask`)
   await assertConsentFits(phone)
 
   await createPassport(phone)

@@ -92,6 +92,9 @@ export async function readSheet(phone) {
 export function sheetAnswer({ id, words }, name) {
   if (name === 'tail') return id.slice(-6) // in the wallet of an earlier release
 
+  if (name === 'id') return id
+  if (name === 'words') return words.join(' ')
+
   const number = Number(name.slice(1))
   if (name.startsWith('w')) return words[number - 1]
   const start = 'did:dcann:xz:'.length + 4 * number
@@ -192,5 +195,14 @@ export async function reopen(phone, hash) {
 export async function typeSheet(phone, { id, words }) {
   await phone.page.getByLabel(msg('sheet.number')).fill(id)
   await phone.page.getByLabel(msg('recover.words')).fill(words.join(' '))
+  await press(phone, msg('continue'))
+}
+
+/**
+ * Answers the review of recent changes: all were the holder's.
+ * @param {Phone} phone
+ */
+export async function keepAllChanges(phone) {
+  await phone.page.getByLabel(msg('recover.changes.none')).check()
   await press(phone, msg('continue'))
 }

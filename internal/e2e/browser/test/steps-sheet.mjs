@@ -75,5 +75,5 @@ export async function typeNewSheet(phone, words) {
  */
 export async function createOnlyPasskey(phone) {
   await phone.cdp.send('WebAuthn.clearCredentials', { authenticatorId: phone.authenticatorId })
-  await press(phone, msg('passkey.create'))
+  await press(phone, msg('replace.confirm'))
 }

@@ -28,8 +28,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
 
   // The shop gets two grants: one that the holder will leave behind, and one through its own site.
   const unwantedGrant = await grantOne(phone, { detail: { life: 'P1D' } })
-  await phone.page.goto(testbed.shop.url)
-  await followLink(phone, 'Connect your passport')
+  await phone.page.goto(`${testbed.shop.url}/ask`)
   await unlockWallet(phone)
   await press(phone, msg('request.yes'))
   await phone.page.getByText('You have spent €40.00').waitFor()

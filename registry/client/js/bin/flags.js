@@ -36,7 +36,7 @@ Flags:
   --sign MEANING          received or spent: what an amount without a sign is
   --currency CODE         such as EUR, for rows that name none
   --profile NAME          yours, in a Netflix household
-  --answer ID=CHOICE      settles a doubt about a bank's file, as its warning spells it; may be repeated
+  --answer ID=CHOICE      answers a question about a bank's file, as the question spells it; may be repeated
   --allow-doubles         also write transactions that look like others in FOLDER or in another FILE
   --take-back CODE        delete from FOLDER the earlier transactions that a warning has listed with this code
 

@@ -1,8 +1,7 @@
 // What dcann-import prints about each part of an export (one account or service): its records, sums, warnings and
 // open questions.
 //
-// A doubt is a question to the holder about what the file leaves open. A firm doubt must be answered; the others are
-// printed as warnings.
+// A doubt is a question to the holder about what the file leaves open.
 import { oneLine } from '../import/words.js'
 import { formatColumns } from './flags.js'
 import { fileOf } from './folder.js'
@@ -48,6 +47,8 @@ const doubtMessages = {
   unit: (text) => `No amount has decimals, as in "${text}". Are they whole amounts, or cents?`,
   conversion: (text, { currency }) =>
     `The row "${text}" also has its amount converted to ${currency}. Which is the amount in your account?`,
+  minus: (text) => `The credit "${text}" has a minus sign. Are such credits money that you received or spent?`,
+  sheets: () => 'An earlier sheet has an equal payment. Are such rows of this sheet further payments, or repeats?',
   table: () => 'Another table begins. Is an amount without a minus sign there money that you received or spent?',
   balance: () =>
     'The balance differs from the amounts, however they are read. Rows may be missing, or read wrongly. ' +
@@ -56,19 +57,12 @@ const doubtMessages = {
 
 /** @type {Record<Note['kind'], (where: string, note: Note) => string>} */
 const noteMessages = {
-  sign: () => 'guessed: a minus marks money that you spent, since most amounts have one. If not, add --sign spent',
-  card: () =>
-    "WARNING: this may be a card's statement, whose sign is guessed. If in and out are swapped, add --sign spent",
-  minus: (where) => `guessed: a credit with a minus, as in ${where}, is money that you received`,
   types: () =>
-    'guessed: no amount has a minus, so the type of each transaction gives its direction. ' +
+    'no amount has a minus, so the type of each transaction gives its direction. ' +
     'If all of them are money that you received, add --sign received',
   encoding: (_, { file, text }) =>
     `WARNING: ${file}: its encoding is unknown or damaged, so letters may be wrong, as in "${text}". ` +
     'Download or save it as UTF-8',
-  sheets: (where) =>
-    `WARNING: ${where}: an earlier sheet has an equal payment, and both count. ` +
-    'If a sheet only repeats others, import the workbook without it',
   name: (where, { text }) =>
     `${where}: every row names "${text}". That is taken for the other party, but may be your own name`,
   currency: (where, { text }) =>
@@ -197,14 +191,13 @@ function reportSums({ sums }) {
 
 /** @param {Doubt} doubt */
 function describeDoubt(doubt) {
-  const { id, kind, file, row, text, choices, firm, assumed, answer, count = 1 } = doubt
+  const { id, kind, file, row, text, choices, answer, count = 1 } = doubt
   if (answer) return `answer: ${id}=${answer}`
 
   const sentences = [doubtMessages[kind](text, doubt)]
   if (count > 1) sentences.push(`The answer holds for ${count} such rows.`)
-  if (assumed) sentences.push(`Assumed: ${assumed}.`)
   sentences.push(`Add --answer ${id}=${choices.join(' or ')}`)
-  return `${firm ? 'QUESTION' : 'WARNING'}: ${file}:${row}: ${sentences.join(' ')}`
+  return `QUESTION: ${file}:${row}: ${sentences.join(' ')}`
 }
 
 /** @param {Part} part */

@@ -16,7 +16,7 @@ import { questionGroups } from './statement.js'
 /** @import { Tally } from './tally.js' */
 
 /**
- * Warns of the titles that may be payments, and takes those that count out of the titles. They join the table's own
+ * Asks about the titles that may be payments, and takes those that count out of the titles. They join the table's own
  * rows if they have its columns. The others are returned as further tables.
  * @param {Table} table
  * @param {Tally} tally
@@ -81,7 +81,7 @@ function namesPayments(header) {
 }
 
 /**
- * The rows of a table with such headings. They count with a warning, since the unknown word may mean "due on".
+ * The rows of a table with such headings. The holder is asked about them, since the unknown word may mean "due on".
  * @param {Table} section
  * @param {Tally} tally
  */
@@ -89,7 +89,7 @@ function rowsOfNamedTable(section, tally) {
   const { columns } = guessColumns(section)
   const payments = section.rows.filter((row) => fitsColumns(row, columns) && !isSummary(row))
   if (payments.length === 0 || section.isPending) return payments
-  if (!counts(payments, columns, 'payment', tally)) return []
+  if (!counts(payments, columns, tally)) return []
 
   // Rows with a damaged date or amount stay in the table, which reports them.
   const last = section.rows.findLastIndex((row) => /^\d/.test(cellOf(row, columns.date)) || payments.includes(row))
@@ -97,26 +97,24 @@ function rowsOfNamedTable(section, tally) {
 }
 
 /**
- * Warns of rows that are left out, and returns those that the holder calls payments.
+ * Asks about rows, and returns those that the holder calls payments.
  * @param {Row[]} rows
  * @param {Columns} columns
  * @param {Tally} tally
  */
 function rowsKeptByHolder(rows, columns, tally) {
-  return questionGroups(rows).flatMap((group) => (counts(group, columns, 'balance', tally) ? group : []))
+  return questionGroups(rows).flatMap((group) => (counts(group, columns, tally) ? group : []))
 }
 
 /**
  * Lists one doubt for these rows, and returns whether they count.
  * @param {Row[]} rows
  * @param {Columns} columns
- * @param {'payment' | 'balance'} assumed
  * @param {Tally} tally
  */
-function counts(rows, columns, assumed, tally) {
-  const doubt = { ...rowDoubt('row', rows[0], columns, ['payment', 'balance']), count: rows.length, optional: true }
-  const answer = tally.addDoubt(doubt, assumed)
-  return (answer ?? assumed) === 'payment'
+function counts(rows, columns, tally) {
+  const doubt = { ...rowDoubt('row', rows[0], columns, ['payment', 'balance']), count: rows.length }
+  return tally.addDoubt(doubt) === 'payment'
 }
 
 /**

@@ -64,7 +64,7 @@ function isNamedCents(heading, entries) {
 }
 
 /**
- * Warns of a table without any decimals, and returns whether the holder calls its amounts cents.
+ * Asks about a table without any decimals, and returns whether the holder calls its amounts cents.
  * @param {string} id of the doubt
  * @param {Entry[]} entries
  * @param {string} currency of the entries that name none
@@ -83,7 +83,7 @@ function askCents(id, entries, currency, tally) {
 
   // A doubt hides long numbers, which may be those of accounts.
   const { row, written: text } = entries.find(({ written }) => written.length < 6) ?? entries[0]
-  const answer = tally.addDoubt({ id, kind: 'unit', row, text, choices: ['whole', 'cents'], optional: true }, 'whole')
+  const answer = tally.addDoubt({ id, kind: 'unit', row, text, choices: ['whole', 'cents'] })
   return answer === 'cents'
 }
 

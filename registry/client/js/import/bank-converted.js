@@ -63,7 +63,6 @@ export function findConversion({ header, bank }, { rows, isAmountDecided }, read
       text: rowText(example, columns),
       currency,
       choices: ['converted', 'original'],
-      optional: true,
     }
     const losesSign = foreignRows.some((row) => hasOnlySign(row, columns, column))
     const isLikely = isSuggested && !losesSign && !isAmountDecided && !reading.matchesTotals

@@ -24,7 +24,7 @@ import {
 } from './bank-rows.js'
 import { wordColumns, wordReader } from './bank-texts.js'
 import { fallbackDates } from './bank-undated.js'
-import { cardWords, pendingTitle } from './bank-words.js'
+import { pendingTitle } from './bank-words.js'
 import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
 import { plainName, readTable } from './csv.js'
@@ -128,8 +128,7 @@ async function importTables(file, tally) {
     entries = entries.concat(furtherEntries)
   }
 
-  const isCard = isCardStatement(file, entries)
-  await addTransactions(entries, tally, { currency, bank, isCard, omitted: result.omitted })
+  await addTransactions(entries, tally, { currency, bank, omitted: result.omitted })
 }
 
 /**
@@ -172,16 +171,6 @@ function previewRows(table, columns, fallback) {
   const booked = table.rows.slice(0, sampleSize).filter((row) => !whyLeftOut(row))
   const rows = booked.length > 0 ? booked : fallback
   return rows.slice(0, 5).map(({ cells }) => table.header.map((_, i) => oneLine(cells[i])))
-}
-
-/**
- * @param {Table} table
- * @param {Entry[]} entries
- */
-function isCardStatement({ header, titles }, entries) {
-  const headings = [...header, ...titles.flatMap(({ cells }) => cells)]
-  if (cardWords.header.test(plainName(headings.join(' ')))) return true
-  return entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && cardWords.text.test(text + payee))
 }
 
 /**
@@ -302,7 +291,7 @@ function askTableSign(table, entries, tally) {
   const id = `table:${digest(String(table.header)).slice(-3)}`
   const choices = ['received', 'spent']
   const { row, written: text } = undirected.find((entry) => !hasMinus(entry)) ?? undirected[0]
-  const sign = tally.addDoubt({ id, kind: 'table', row, text, choices }, tally.allAnswers.sign ?? 'received')
+  const sign = tally.addDoubt({ id, kind: 'table', row, text, choices })
   if (!sign) return
   for (const entry of undirected) entry.out = sign === 'spent' ? !hasMinus(entry) : hasMinus(entry)
 }
@@ -404,7 +393,6 @@ async function entriesOf(table, guess, origin, tally) {
         row: line,
         text,
         choices: ['spent', 'received'],
-        firm: true,
       })
     }
   }

@@ -115,7 +115,6 @@ export class Currencies {
       text: rowText(example, columns),
       currency: readCurrency(cellOf(example, shop)),
       choices: ['yes', 'no'],
-      firm: isAssigned || !this.#allAnswers.columns,
     }
     const pairing = { ...evidence, shop, other, doubt, varies: this.#currencyCount(shop) > 1 }
 

@@ -68,13 +68,13 @@ export async function chooseReading(table, columns, origin, tally) {
   const isConverted = conversion !== undefined && askConversion(conversion, tally)
 
   const kept = await applyReading(leftOut, table, scorer, best, tally)
-  warnOfUncheckedRows(leftOut, scorer, best, tally)
+  askAboutUncheckedRows(leftOut, scorer, best, tally)
 
   const differingRow = scorer.rows[best.firstDiffering] ?? scorer.closing
 
-  // Amounts that lack their direction are wrong under each answer about the sign, so nothing can be assumed.
+  // Amounts that lack their direction are wrong under each answer about the sign.
   if (best.unsigned || (best.differ > 0 && !best.fits)) {
-    tally.addDoubt({ ...rowDoubt('balance', differingRow, best.columns, ['ignore']), firm: best.unsigned })
+    tally.addDoubt(rowDoubt('balance', differingRow, best.columns, ['ignore']))
   } else if (best.differ > 0) {
     tally.addNote('gap', differingRow.line)
   }
@@ -167,7 +167,7 @@ async function bestReading(table, scorer, tally) {
 
   const best = readings.reduce((leader, reading) => (isBetter(reading, leader) ? reading : leader))
 
-  // The warning about a likely conversion replaces the question what its column is.
+  // The question about a likely conversion replaces the question what its column is.
   const conversion = findConversion(table, scorer, best)
   if (conversion?.isLikely) scorer.silentDoubts.add(columnDoubtId(conversion.column))
 
@@ -188,28 +188,22 @@ async function bestReading(table, scorer, tally) {
     const { id } = doubt
     const dropsOnSuspicion = scorer.suspectedStatus.has(id) && best.scenario[id] === 'unbooked'
     const needsAnswer = isOpen(id) && !scorer.silentDoubts.has(id)
-    if (settled[id] || dropsOnSuspicion || needsAnswer) {
-      tally.addDoubt(doubt, best.scenario[id])
-    } else if (ambiguousIds.includes(id)) {
-      tally.addDoubt({ ...doubt, optional: true }, best.scenario[id])
-    }
+    if (settled[id] || dropsOnSuspicion || needsAnswer || ambiguousIds.includes(id)) tally.addDoubt(doubt)
   }
 
-  if (best.endRowsDoubt) tally.addDoubt(best.endRowsDoubt, settled[best.endRowsDoubt.id] ?? 'payment')
+  if (best.endRowsDoubt) tally.addDoubt(best.endRowsDoubt)
   return { best, conversion }
 }
 
 /**
- * Warns of a conversion, and returns whether it applies. A question or an answer about its column takes precedence.
+ * Asks about a conversion, and returns whether it applies. A question or an answer about its column takes precedence.
  * @param {Conversion} conversion
  * @param {Tally} tally
  */
-function askConversion({ column, isLikely, doubt }, tally) {
+function askConversion({ column, doubt }, tally) {
   if (tally.questions.doubts?.some(({ id }) => id === columnDoubtId(column))) return false
 
-  const assumed = isLikely ? 'converted' : 'original'
-  const answer = tally.addDoubt(doubt, assumed)
-  return (answer ?? assumed) === 'converted'
+  return tally.addDoubt(doubt) === 'converted'
 }
 
 /**
@@ -227,19 +221,18 @@ function askCurrency(best, tally) {
   const isOnlyAmount = pairing.secondAmount === undefined && isInShopCurrency && best.isGuess
   const isOpen = pairing.isInShopCurrency === undefined && !isProved && !isOnlyAmount
 
-  const assumed = isInShopCurrency ? 'yes' : 'no'
-  if (isOpen || tally.allAnswers.settled?.[doubt.id]) tally.addDoubt(doubt, doubt.firm ? undefined : assumed)
+  if (isOpen || tally.allAnswers.settled?.[doubt.id]) tally.addDoubt(doubt)
 }
 
 /**
- * Shows the dated rows that count although the running balance does not reach them. Those that the holder rejects are
+ * Asks about the dated rows that the running balance does not reach. Those that the holder rejects are
  * added to `leftOut`.
  * @param {LeftOutRows} leftOut
  * @param {TableScorer} scorer
  * @param {Reading} best
  * @param {Tally} tally
  */
-function warnOfUncheckedRows(leftOut, scorer, { matchesTotals, before, after, between, balance, columns }, tally) {
+function askAboutUncheckedRows(leftOut, scorer, { matchesTotals, before, after, between, balance, columns }, tally) {
   if (matchesTotals || before.length + after.length === 0) return
 
   // A bank that prints one balance a day has included the other rows of the first day.
@@ -256,9 +249,8 @@ function warnOfUncheckedRows(leftOut, scorer, { matchesTotals, before, after, be
       const doubt = {
         ...rowDoubt('row', group[0], columns, ['payment', 'balance']),
         count: group.length,
-        optional: true,
       }
-      const answer = tally.addDoubt(doubt, 'payment')
+      const answer = tally.addDoubt(doubt)
       if (answer !== 'balance') continue
 
       for (const row of group) leftOut.set(row, 'no_transaction')
@@ -299,10 +291,7 @@ async function applyReading(leftOut, table, scorer, best, tally) {
   for (const [at, reason] of dropped) leftOut.set(scorer.rows[at], reason)
 
   for (const row of balanceSuspects(ledger)) {
-    const answer = tally.addDoubt(
-      { ...rowDoubt('row', row, columns, ['payment', 'balance']), optional: true },
-      'payment',
-    )
+    const answer = tally.addDoubt(rowDoubt('row', row, columns, ['payment', 'balance']))
     if (answer === 'balance') leftOut.set(row, 'no_transaction')
   }
 

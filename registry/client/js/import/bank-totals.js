@@ -8,7 +8,7 @@ import { amountOf, bankExclusionTest, cellOf, hasTotalLabel, hasWords, isBlank }
 import { columnNames, isCarriedForwardLabel, isTurnoverLabel } from './bank-words.js'
 import { plainName } from './csv.js'
 import { inferDateOrder, isDate, readDate } from './dates.js'
-import { signedValue, warnOfBalances } from './statement.js'
+import { signedValue, askAboutBalances } from './statement.js'
 
 /** @import { Amount } from './amounts.js' */
 /** @import { Table } from './bank-rows.js' */
@@ -270,7 +270,7 @@ function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
 }
 
 /**
- * Warns of the rows that are left out only because of their label, and returns those that the holder keeps.
+ * Asks about the rows that are left out only because of their label, and returns those that the holder keeps.
  * @param {LeftOutRows} leftOut
  * @param {Ledger} ledger
  * @param {Tally} tally
@@ -283,7 +283,7 @@ export function askAboutTotals(leftOut, ledger, tally) {
   )
   if (rows.length === 0) return []
 
-  return warnOfBalances(
+  return askAboutBalances(
     unprovedTotals(rows, ledger),
     wordsOf,
     (row) => rowDoubt('row', row, columns, ['balance', 'payment']),

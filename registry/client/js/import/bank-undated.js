@@ -47,7 +47,7 @@ function bookingColumn(header, rows, { date }) {
 /**
  * Groups the undated rows, and returns for each group the question whether it is booked. The groups are the rows that
  * change the balance, and the others above, between and below the dated rows. `isPlain` means that the default needs no
- * warning.
+ * question.
  * @param {Table} table
  * @param {Row[]} rows those that may be payments
  * @param {Columns} columns
@@ -98,6 +98,6 @@ export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
     if (doubtful.length === 0) return []
 
     const doubt = rowDoubt('undated', doubtful[0], columns, isBooked ? ['booked', 'unbooked'] : ['unbooked', 'booked'])
-    return { doubt: { ...doubt, count: doubtful.length, optional: true }, rows: doubtful, isPlain }
+    return { doubt: { ...doubt, count: doubtful.length }, rows: doubtful, isPlain }
   })
 }

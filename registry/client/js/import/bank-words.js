@@ -210,9 +210,3 @@ export function isCarriedForwardLabel(text) {
     !carriedForwardWords.payment.test(words)
   )
 }
-
-/** What only a card's statement has, in its titles and header, or in a payment's text. */
-export const cardWords = {
-  header: /\bcard\b|kreditkarte|kartennummer|creditcard|\bcarte\b|tarjeta|\bcarta\b|\bkarty\b/,
-  text: /payment\W+(received\W+)?thank you/i,
-}

@@ -86,7 +86,6 @@ export function outgoingTest(amounts, sign) {
  * @property {Answers['decimal']} [decimal]
  * @property {string} [currency]
  * @property {Bank} [bank]
- * @property {boolean} [isCard]
  * @property {Entry[]} [omitted] the amounts of rows and columns that are left out
  *
  * @typedef {object} Settings How the entries are read, once all questions are answered.
@@ -110,6 +109,8 @@ export async function addTransactions(entries, tally, facts) {
   const currency = lacksCurrency ? tally.ask('currency', facts.currency) : undefined
   const amounts = entries.filter(({ out }) => out === undefined).map(({ amount }) => amount)
   const sign = facts.sign ?? chooseSign(entries, amounts, facts, tally)
+  const isOutgoing = outgoingTest(amounts, sign)
+  if (!facts.bank) askAboutMinusCredits(entries, isOutgoing, tally)
 
   // The holder must answer a question first. The file is then read again.
   if (tally.waiting) return
@@ -125,7 +126,7 @@ export async function addTransactions(entries, tally, facts) {
     dateOrder,
     decimal,
     currency,
-    isOutgoing: outgoingTest(amounts, sign),
+    isOutgoing,
     source: bankSource(tally.allAnswers.account),
   }
   await tally.run.each(entries, (entry) => addTransaction(entry, settings, tally))
@@ -152,7 +153,7 @@ function chooseDateOrder(entries, { bank }, tally) {
  * @param {FileFacts} facts
  * @param {Tally} tally
  */
-function chooseSign(entries, amounts, { bank, isCard }, tally) {
+function chooseSign(entries, amounts, { bank }, tally) {
   const counts = { '': 0, '-': 0, '+': 0 }
   for (const amount of amounts) {
     if (amount && !amount.direction) counts[amount.sign]++
@@ -160,15 +161,33 @@ function chooseSign(entries, amounts, { bank, isCard }, tally) {
 
   if (counts[''] + counts['-'] + counts['+'] === 0) return undefined
 
-  // Most rows of an account are payments. If those have no minus, this may be a card's statement, where it marks a
-  // refund.
-  const guess = counts['-'] > counts[''] ? 'received' : undefined
-  const sign = tally.ask('sign', bank?.sign ?? guess)
-  if (sign && !bank && !tally.allAnswers.sign) tally.addNote(isCard ? 'card' : 'sign', entries[0].row)
+  // Only a known bank settles the sign: on a card, a minus may mark the refunds, and they may be most of the rows.
+  // Their share only shows when a remembered answer may be that of another bank with this layout.
+  const mostHaveMinus = counts['-'] > counts['']
+  const likely = mostHaveMinus && tally.allAnswers.sign ? 'received' : undefined
+  const sign = tally.ask('sign', bank?.sign ?? likely)
 
   const example = entries.find(({ amount }) => amount?.sign === '' && !amount.direction) ?? entries[0]
   tally.questions.amount ??= example.written
   return sign
+}
+
+/**
+ * A card may write its credits with a minus, and an account its reversed credits. Only a balance tells them apart.
+ * @param {Entry[]} entries
+ * @param {ReturnType<typeof outgoingTest>} isOutgoing
+ * @param {Tally} tally
+ */
+function askAboutMinusCredits(entries, isOutgoing, tally) {
+  const credits = entries.filter(({ amount, out, confirmed }) => {
+    if (amount?.direction !== 'credit' || amount.sign !== '-' || out !== undefined || confirmed) return false
+    return isNonZero(amount.digits) && isOutgoing(amount) === false
+  })
+  if (credits.length === 0) return
+
+  const [{ row, written: text }] = credits
+  const answer = tally.addDoubt({ id: 'minus', kind: 'minus', row, text, choices: ['received', 'spent'] })
+  for (const entry of credits) entry.out = answer === 'spent'
 }
 
 /**
@@ -196,7 +215,6 @@ function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, sourc
     value = fromCents(value, code)
   }
 
-  if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.addNote('minus', row)
   if (tally.currentAnswers.currency && tally.currentAnswers.currency !== code) tally.addNote('currency', row, code)
   if (entry.shopCurrency && entry.shopCurrency !== code) {
     tally.omitted.add(`${bookingDate} ${Number(value)} ${entry.shopCurrency}`)

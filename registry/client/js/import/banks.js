@@ -38,8 +38,9 @@ const dmy = { dateOrder: 'dmy' }
 const noColumn = '|'
 
 /**
- * `headings` lists the plain names that the header must all have, separated by |. The first bank that matches wins.
- * @type {(Bank & {headings: string})[]}
+ * `headings` lists the plain names that the header must all have, separated by |. With `isWholeHeader`, it must have
+ * just these, in this order. The first bank that matches wins.
+ * @type {(Bank & {headings: string, isWholeHeader?: boolean})[]}
  */
 export const banks = [
   {
@@ -121,6 +122,7 @@ export const banks = [
   { name: 'Chase', headings: 'details|posting date|amount|check or slip', ...us },
   { name: 'Chase (card)', headings: 'transaction date|post date|description|category|type|amount|memo', ...us },
   { name: 'Citi', headings: 'status|date|description|debit|credit|member name', ...us },
+  { name: 'Citi (one cardholder)', headings: 'status|date|description|debit|credit', isWholeHeader: true },
   { name: 'Discover', headings: 'trans date|post date|description|amount|category', ...us, sign: 'spent' },
   { name: 'Schwab', headings: 'checknumber|withdrawal|deposit|runningbalance', ...us },
   { name: 'USAA', headings: 'description|original description|category|amount|status', ...us },
@@ -229,6 +231,9 @@ const requiredHeadings = banks.map(({ headings }) => headings.split('|'))
  */
 export function bankOf(header) {
   const names = new Set(header.map(plainName))
-  const bank = banks.find((_, i) => requiredHeadings[i].every((name) => names.has(name)))
+  const bank = banks.find(({ headings, isWholeHeader }, i) => {
+    if (isWholeHeader) return [...names].join('|') === headings
+    return requiredHeadings[i].every((name) => names.has(name))
+  })
   return bank ? { sign: 'received', ...bank } : undefined
 }

@@ -123,13 +123,8 @@ function isBooked({ status, ownStatus }, row, tally) {
   if (/^(BOOK|PDNG|INFO|FUTR)$/.test(text)) return text === 'BOOK'
   if (readStatus(text)) return readStatus(text) === 'booked'
 
-  // Of the standard's codes, only BOOK is booked.
-  const assumed = status ? 'unbooked' : 'booked'
-  const answer = tally.addDoubt(
-    { id: wordId('status', text), kind: 'status', row, text, choices: ['booked', 'unbooked'] },
-    assumed,
-  )
-  return (answer ?? assumed) === 'booked'
+  const choices = ['booked', 'unbooked']
+  return tally.addDoubt({ id: wordId('status', text), kind: 'status', row, text, choices }) === 'booked'
 }
 
 /**

@@ -3,7 +3,7 @@
 // A line is a transaction with its signed value. Given the lines that are taken for balances, reconcile() counts the
 // steps from balance to balance that add up (`agree`), and lists the others (`differing`).
 import { isBalanceLabel, mentionsBalance } from './bank-words.js'
-import { entryDoubt, maxSuspects, reconcile, warnOfBalances } from './statement.js'
+import { entryDoubt, maxSuspects, reconcile, askAboutBalances } from './statement.js'
 
 /** @import { Entry } from './bank.js' */
 /** @import { Line, Statement } from './statement.js' */
@@ -35,11 +35,7 @@ export function balanceLines(statement, tally) {
     const { agree, differing } = reconcile(statement, balances)
     if (agree === 0 || differing.length > 0) continue
 
-    // Chance can explain one step, and two equal amounts in a row prove nothing.
-    const repeats = statement.lines.filter((line, at, lines) => balances.has(line) && balances.has(lines[at - 1]))
-    const assumed = agree - repeats.length > 1 ? 'balance' : 'payment'
-    const answer = askBalanceOrPayment(unlabelled, assumed, tally)
-    if (answer === 'balance') return balances
+    if (tally.addDoubt(doubtOf(unlabelled)) !== 'payment') return balances
   }
 
   return withoutPayments(labelled, statement, tally)
@@ -110,30 +106,20 @@ function withoutPayments(labelled, statement, tally) {
     }
   }
 
-  // No sum explains the remaining lines. Likely balances get a warning, and the others a question.
+  // No sum explains the remaining lines. Likely balances may share a question, and the others get one each.
   const suspects = unexplained()
   const isLikelyBalance = (/** @type {Line} */ { entry }) =>
     isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
   for (const line of suspects) {
     if (isLikelyBalance(line)) continue
-    const assumed = isLabelled(line.entry) ? 'balance' : 'payment'
-    const answer = askBalanceOrPayment(line, assumed, tally)
-    if (answer === 'payment') balances.delete(line)
+    if (tally.addDoubt(doubtOf(line)) === 'payment') balances.delete(line)
   }
 
   const likelyBalances = suspects.filter((line) => isLikelyBalance(line) && line.value !== 0)
-  const payments = warnOfBalances(likelyBalances, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)
+  const payments = askAboutBalances(likelyBalances, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)
   for (const line of payments) balances.delete(line)
   return balances
 }
 
 /** @param {Line} line */
 const doubtOf = ({ entry }) => entryDoubt('row', entry, ['balance', 'payment'])
-
-/**
- * Asks whether a line is a balance or a payment. Returns the holder's answer, or else the assumption.
- * @param {Line} line
- * @param {string} assumed
- * @param {Tally} tally
- */
-const askBalanceOrPayment = (line, assumed, tally) => tally.addDoubt(doubtOf(line), assumed) ?? assumed

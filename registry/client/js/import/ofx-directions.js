@@ -62,11 +62,11 @@ export function setDirections(entries, tally) {
   const unsigned = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
   const undecided = unsigned.filter((entry) => !isDebit(entry) && !isCredit(entry))
   if (sign === 'spent' && (!anyMinus || unsigned.some(isCredit))) {
-    askDirections(undecided, (entry) => likelyDirection(entry) ?? tally.currentAnswers.sign, tally)
+    askDirections(undecided, tally)
   } else if (!anyMinus && debits.length === 0) {
     // Nothing shows whether this bank writes signs.
-    const maybeSpent = undecided.filter((entry) => likelyDirection(entry) !== 'received')
-    askDirections(maybeSpent, () => 'received', tally)
+    const maybeSpent = undecided.filter((entry) => !isUsuallyReceived(entry))
+    askDirections(maybeSpent, tally)
   }
 
   return sign === 'received'
@@ -90,8 +90,8 @@ function askSign(debits, anyMinus, tally) {
 }
 
 /**
- * In the standard, an unsigned amount is received. If all entries are credits with a minus, the holder can overrule
- * that.
+ * In the standard, an unsigned amount is received. If all entries are credits with a minus, they may be reversed, and the
+ * holder is asked.
  * @param {TypedEntry[]} payments
  * @param {Tally} tally
  */
@@ -99,26 +99,22 @@ function standardSign(payments, tally) {
   const mayBeReversed = payments.length > 0 && payments.every((entry) => isCredit(entry) && hasMinus(entry))
   if (!mayBeReversed) return 'received'
 
-  if (!tally.allAnswers.sign) tally.addNote('card', payments[0].row)
-  return tally.ask('sign', 'received')
+  tally.questions.amount ??= payments[0].written
+  return tally.ask('sign')
 }
 
 /**
- * Guesses the direction of an ambiguous type. Interest (INT) is charged on a card, and earned on an account.
+ * Interest (INT) is charged on a card, and earned on an account. A PAYMENT that is no debit pays off a card.
  * @param {TypedEntry} entry
  */
-function likelyDirection({ type, isCard }) {
-  if (type === 'INT') return isCard ? 'spent' : 'received'
-  if (type === 'PAYMENT') return 'received'
-}
+const isUsuallyReceived = ({ type, isCard }) => type === 'PAYMENT' || (type === 'INT' && !isCard)
 
 /**
  * Asks about entries whose type can go both ways, such as XFER.
  * @param {TypedEntry[]} entries
- * @param {(entry: TypedEntry) => string | undefined} assume
  * @param {Tally} tally
  */
-function askDirections(entries, assume, tally) {
+function askDirections(entries, tally) {
   for (const entry of entries) {
     const doubt = entryDoubt('direction', entry, ['spent', 'received'])
     if (entries.length > maxSingleQuestions) {
@@ -126,8 +122,6 @@ function askDirections(entries, assume, tally) {
       doubt.id = `direction:${digest(doubt.text).slice(-5)}`
     }
 
-    const assumed = assume(entry)
-    const answer = tally.addDoubt({ ...doubt, firm: !assumed }, assumed)
-    entry.out = (answer ?? assumed) === 'spent'
+    entry.out = tally.addDoubt(doubt) === 'spent'
   }
 }

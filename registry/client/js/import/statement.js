@@ -125,7 +125,7 @@ export const maxSuspects = 6
 export const questionGroups = (rows) => (rows.length > maxSuspects ? [rows] : rows.map((row) => [row]))
 
 /**
- * Warns of rows that are left out as balances without proof, and returns those that the holder keeps. Many rows with
+ * Asks about rows that look like balances without proof, and returns those that the holder keeps. Many rows with
  * the same words share one doubt.
  * @template T
  * @param {T[]} rows
@@ -133,7 +133,7 @@ export const questionGroups = (rows) => (rows.length > maxSuspects ? [rows] : ro
  * @param {(row: T) => Doubt} doubtOf
  * @param {Tally} tally
  */
-export function warnOfBalances(rows, wordsOf, doubtOf, tally) {
+export function askAboutBalances(rows, wordsOf, doubtOf, tally) {
   /** @type {Map<string, T[]>} */
   const byWords = new Map()
   for (const row of rows) {
@@ -144,7 +144,7 @@ export function warnOfBalances(rows, wordsOf, doubtOf, tally) {
   const payments = []
   for (const sameWords of byWords.values()) {
     for (const group of questionGroups(sameWords)) {
-      const answer = tally.addDoubt({ ...doubtOf(group[0]), count: group.length, optional: true }, 'balance')
+      const answer = tally.addDoubt({ ...doubtOf(group[0]), count: group.length })
       if (answer === 'payment') payments.push(group)
     }
   }

@@ -154,6 +154,8 @@ export class Tally {
   #input
   /** @type {Set<string>} */
   #doubtIds = new Set()
+  /** @type {Doubt | undefined} */
+  #sheetDoubt
 
   /**
    * @param {Run} run
@@ -176,12 +178,13 @@ export class Tally {
     this.#input = input
     this.files.push(input.name)
     this.#seen.clear()
+    this.#sheetDoubt = undefined
   }
 
   /**
    * Returns the id for a record's key. Rows of one file that have the same key are numbered, so two equal payments stay
    * two, in every export. The numbers run on through the sheets of a workbook. One sheet may only repeat another, so
-   * that gets a note.
+   * the holder is asked.
    * @param {string} key
    * @param {number} [row]
    */
@@ -193,9 +196,21 @@ export class Tally {
     const counts = this.#input?.counts
     const number = counts ? (counts.get(id) ?? 0) + 1 : inThisSheet
     counts?.set(id, number)
-    if (number > inThisSheet) this.addNote('sheets', row)
+    const isRepeat = number > inThisSheet && this.#sheetRepeats(id, row)
 
-    return number === 1 ? id : `${id}-${number}`
+    const suffix = isRepeat ? inThisSheet : number
+    return suffix === 1 ? id : `${id}-${suffix}`
+  }
+
+  /**
+   * Asks, once for each sheet, whether its payments that equal those of an earlier sheet only repeat them.
+   * @param {string} id of the first such payment
+   * @param {number} row
+   */
+  #sheetRepeats(id, row) {
+    const choices = ['payment', 'repeat']
+    this.#sheetDoubt ??= { id: `sheets:${this.files.length}-${id.slice(-3)}`, kind: 'sheets', row, text: '', choices }
+    return this.addDoubt(this.#sheetDoubt) === 'repeat'
   }
 
   /**
@@ -271,12 +286,12 @@ export class Tally {
   }
 
   /**
-   * Lists a doubt, and returns the holder's answer if there is one.
+   * Lists a doubt, and returns the holder's answer. Without one, the import gets no records, so what the caller does
+   * then only decides which further questions come up.
    * @param {Doubt} doubt
-   * @param {string} [assumed]
    */
-  addDoubt(doubt, assumed) {
-    const { id, choices, firm, text } = doubt
+  addDoubt(doubt) {
+    const { id, choices, text } = doubt
     const { questions } = this
     questions.doubts ??= []
 
@@ -286,13 +301,12 @@ export class Tally {
         ...doubt,
         text: shortened(withoutNumbers(text), 72),
         file: this.#currentFile,
-        assumed,
         answer,
       })
     }
 
     this.#doubtIds.add(id)
-    if (firm && !answer && !questions.open.includes('settled')) questions.open.push('settled')
+    if (!answer && !questions.open.includes('settled')) questions.open.push('settled')
     return answer
   }
 

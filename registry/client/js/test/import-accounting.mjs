@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readExport } from '../import/index.js'
 import { camtFile, xlsxFile } from './formats.js'
-import { forEveryLayout } from './import-answers.js'
+import { answering, forEveryLayout } from './import-answers.js'
 
 /**
  * Imports a file, which may be given as lines, and requires that every row is read. In the result, `amounts` lists the
@@ -101,7 +101,8 @@ test('an ambiguous currency is asked about with an example, and gives no records
 
     // If the amount is the shop's, a second amount is the account's.
     const wantAfterYes = file[0].endsWith('Other') ? '-5 -20' : '-5 -18USD'
-    assert.equal((await readWithChoice(file, 'yes')).amounts, wantAfterYes, file[0])
+    const afterYes = await answering(['yes', 'amount', 'converted'], (settled) => read(file, { settled }))
+    assert.equal(afterYes.amounts, wantAfterYes, file[0])
   }
 })
 
@@ -149,7 +150,7 @@ test('a balance or a total that the arithmetic proves needs no warning', async (
   }
 })
 
-test('a row that is left out only for its label is shown, and can be kept', async () => {
+test('a row that is left out only for its label is asked about, and can be kept', async () => {
   const cases = [
     { above: [], below: ['2026-03-31,Closing balance,-125'], want: '-5 -70 200 -125' },
     { above: ['2026-03-01,Amount owed from last statement,-200'], below: [], want: '-200 -5 -70 200' },
@@ -159,7 +160,8 @@ test('a row that is left out only for its label is shown, and can be kept', asyn
   ]
 
   for (const { above, below, want } of cases) {
-    const { amounts, doubtKinds } = await read(paymentsBetween(above, below))
+    assert.equal((await read(paymentsBetween(above, below))).count, 0)
+    const { amounts, doubtKinds } = await readWithChoice(paymentsBetween(above, below), 'balance')
     assert.equal(amounts, '-5 -70 200')
     assert.equal(doubtKinds, 'row')
     assert.deepEqual((await readWithChoice(paymentsBetween(above, below), 'payment')).amounts, want)
@@ -198,6 +200,7 @@ test('a row without a booking date is pending, unless balances include it or dat
       file: ['Date,Text,Amount', '2026-03-02,Tea,-5', ',Rent,-70', '2026-03-04,Wages,200', ',Kiosk,-4'],
       days: '2 2 4 4',
       doubts: 'undated undated',
+      choice: 'booked',
     },
     {
       file: paymentsBetween(['2026-03-01,Gym,-9', ',Bus,-2'], [',Kiosk,-4']),
@@ -207,8 +210,8 @@ test('a row without a booking date is pending, unless balances include it or dat
     { file: [...table('Amount', '-5', '-15'), ',Kiosk,-4'], days: '1 2', doubts: 'undated' },
   ]
 
-  for (const { file, days, doubts } of cases) {
-    const { records, doubtKinds } = await read(file)
+  for (const { file, days, doubts, choice = 'unbooked' } of cases) {
+    const { records, doubtKinds } = await answering([choice], (settled) => read(file, { settled }))
     assert.deepEqual(records.map(({ bookingDate }) => bookingDate.at(-1)).join(' '), days, file.join('\n'))
     assert.deepEqual(doubtKinds, doubts, file.join('\n'))
   }
@@ -295,13 +298,14 @@ test('totals of debits and credits are proved, with or without a date or a pendi
   assert.equal((await readWithChoice(newestFirst([], ['2026-03-31,Total debits,27.00,,']), 'payment')).count, 4)
 })
 
-test('a row outside the balances is shown, and is not confirmed', async () => {
+test('a row outside the balances is asked about, and is not confirmed', async () => {
   const file = newestFirst([], ['2026-03-14,Total Wine,31.00,,'])
-  const { count, doubts, sums } = await read(file)
+  assert.equal((await read(file)).count, 0)
+  const { count, doubts, sums } = await readWithChoice(file, 'payment')
   assert.equal(count, 4)
   assert.deepEqual(
-    doubts.map(({ row, optional }) => [row, optional]),
-    [[5, true]],
+    doubts.map(({ row }) => row),
+    [5],
   )
   assert.equal(sums[0].confirmed, false)
 
@@ -350,7 +354,8 @@ test('of two amounts, that of the account is taken, unless the holder chooses th
     assert.deepEqual((await read(file, questions.answers)).records, records, file[0])
 
     // The holder chooses the shop's amount and currency instead.
-    const inShopCurrency = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
+    const columns = { date: 0, text: 1, amount: 2, currency: 3 }
+    const inShopCurrency = await answering(['original', 'ignore'], (settled) => read(file, { columns, settled }))
     assert.equal(inShopCurrency.amounts, '-5 -20USD', file[0])
     assert.deepEqual(inShopCurrency.records[0].id, records[0].id, file[0])
   }

@@ -72,7 +72,7 @@ BALANCE-1,COMPLETED,NEUTRAL,2026-03-02,2026-03-02,0.50,EUR,Ana,100.00,EUR,Ana,86
 
 test("a known bank's choice of text columns changes no id", async () => {
   const idsOf = async (text) => {
-    const { months } = await read(text, { answers: forEveryLayout({ dateOrder: 'dmy' }) })
+    const { months } = await read(text, { answers: forEveryLayout({ dateOrder: 'dmy', sign: 'received' }) })
     return months.get('2026-03').map(({ id }) => id)
   }
 

@@ -103,28 +103,29 @@ test('questions, refusals and mistakes write nothing', () => {
 test('an unread row is named without its control characters', () => {
   write('rows', '2026-03-04,Tea,-3.50\n2026-03-05,Tea,\x1b[2J\n')
   run(
-    'rows --columns date=1,amount=3 --currency EUR --out some',
+    'rows --columns date=1,amount=3 --currency EUR --sign received --out some',
     1,
     /sums lack the rows that were not read: an unknown amount in row 2\n.*rows:2: cannot read the amount "\[2J"\n.*added 1 /,
   )
 })
 
-test('the command shows the sums, warns of what it has assumed, and takes the answer', () => {
+test('the command writes nothing until its questions are answered, and then shows the sums', () => {
   write(
     'fees',
     'Date,Text,Amount EUR,Charge,Status\n2026-03-02,Rent,-700.00,1.50,Booked\n2026-03-03,Gym,-30.00,,Bounced\n',
   )
 
-  const output = run(
-    'fees',
+  run(
+    'fees --sign received --out fees-out',
+    2,
+    /QUESTION: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*QUESTION: fees:3: .*status:bounced=/,
+  )
+  assert.ok(!list('.').includes('fees-out'))
+  run(
+    'fees --sign received --answer column:4=fee --answer status:bounced=unbooked',
     0,
-    /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/,
+    /EUR: 2 from 2026-03-02 to 2026-03-02, money in 0.00, money out 701.50, not confirmed[^]*-700.00 EUR Rent/,
   )
-  assert.match(
-    output,
-    /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/,
-  )
-  run('fees --answer column:4=fee --answer status:bounced=unbooked', 0, /money out 701.50(?![^]*WARNING)/)
 })
 
 test('amounts whose balance shows that they lack their direction are not stored', () => {
@@ -138,25 +139,28 @@ test('amounts whose balance shows that they lack their direction are not stored'
 
 test('a file that was read from the wrong column is not added twice, and the offered command takes that back', () => {
   write("Ana's", 'Date,Text,Amount EUR,Billed EUR\n2026-03-02,Rent,-700.00,-700.00\n2026-03-03,Hotel,-90.00,-81.00\n')
-  run("Ana's --out abroad", 0, /added 2 /)
+  run("Ana's --out abroad --sign received --answer column:4=ignore", 0, /added 2 /)
   const march = join(dir, 'abroad/transaction/2026-03.bank.ndjson')
   appendFileSync(march, 'her own note\n')
 
   const output = run(
-    "Ana's --out abroad --answer column:4=amount --take-back 0",
+    "Ana's --out abroad --sign received --answer column:4=amount --take-back 0",
     2,
     /may count twice[^]*2026-03.bank.ndjson: 2026-03-03 -90.00 EUR Hotel[^]*Nothing was written: the code/,
   )
 
   // The wrong code 0 was refused. Run the command with the right code, as the output offers it.
   const result = spawnSync(/run:\n(.*)/.exec(output)[1], { cwd: dir, encoding: 'utf8', shell: true })
-  assert.match(`${result.stdout}${result.stderr}exit ${result.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
+  assert.match(
+    `${result.stdout}${result.stderr}exit ${result.status}`,
+    /added 1 [^]*Took back 1 .*vault put --replace .*\nexit 0$/,
+  )
   assert.deepEqual(readFileSync(march, 'utf8').match(/-\d+\.00|her own note/g), ['-700.00', 'her own note', '-81.00'])
 })
 
 test('a currency is asked for, and a record with the wrong one can be taken back', () => {
   write('inn', 'Date,Text,Amount,Currency,Rate\n2026-03-02,Inn,-18.00,USD,0.90\n')
-  const line = 'inn --out trip --currency EUR'
+  const line = 'inn --out trip --currency EUR --sign received'
   run(
     line,
     2,

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { limits, readExport } from '../import/index.js'
 import { zip } from './exports.js'
 import { camtFile, march, ofxFile, xlsxFile, xlsxParts } from './formats.js'
-import { forEveryLayout } from './import-answers.js'
+import { answering, withUsualSign } from './import-answers.js'
 
 /**
  * Imports a file, which may be given as lines, and adds summaries to its part: `words` has "party/text" for each
@@ -16,7 +16,7 @@ import { forEveryLayout } from './import-answers.js'
  */
 async function read(content, answers = {}) {
   const file = new File([Array.isArray(content) ? content.join('\n') : await content], 'file')
-  const { parts, ignored } = await readExport([file], { answers: forEveryLayout(answers) })
+  const { parts, ignored } = await readExport([file], { answers: withUsualSign(answers) })
   const [part] = parts
   const records = [...part.months.values()].flat()
   const doubts = part.questions.doubts ?? []
@@ -30,11 +30,14 @@ async function read(content, answers = {}) {
     words: records.map(
       (record) => `${record.creditorName ?? record.debtorName ?? ''}/${record.remittanceInformationUnstructured ?? ''}`,
     ),
-    findings: [...part.notes, ...doubts].map(({ kind }) => kind).filter((kind) => kind !== 'sign'),
+    findings: [...part.notes, ...doubts].map(({ kind }) => kind),
     confirmed: part.sums[0]?.confirmed,
     failed: part.unread.map(({ row, reason }) => `${row} ${reason}`),
   }
 }
+
+/** Imports a file, and answers its doubts with these choices. */
+const readWith = (content, ...choices) => answering(choices, (settled) => read(content, { settled }))
 
 test('OFX balances are no transactions, and check the sums', async () => {
   const rows = [
@@ -52,7 +55,7 @@ test('OFX balances are no transactions, and check the sums', async () => {
   assert.deepEqual((await read(ofxFile(withoutLoan, { ledger: 65 }))).findings, ['row', 'balance'])
 
   // A closing balance from after the period may differ without a doubt of its own.
-  const later = await read(ofxFile(withoutLoan, { ledger: 65, asOf: '20260420' }))
+  const later = await readWith(ofxFile(withoutLoan, { ledger: 65, asOf: '20260420' }), 'balance')
   assert.equal(later.confirmed, false)
   assert.deepEqual(later.findings, ['row'])
 })
@@ -63,14 +66,14 @@ test('OFX of one day may begin with its closing balance', async () => {
     ['DEBIT', 1, -5, 'Tea'],
     ['CREDIT', 1, 100, 'Alussa'],
   ]
-  const { amounts, findings } = await read(ofxFile(rows, { ledger: 95 }))
+  const { amounts, findings } = await readWith(ofxFile(rows, { ledger: 95 }), 'balance')
   assert.equal(amounts, '-5.00')
   assert.deepEqual(findings, ['row'])
 })
 
 test('OFX with nothing but negative credits may have its signs reversed', async () => {
   const file = ofxFile([['CREDIT', 1, -9, 'Refund']])
-  assert.deepEqual((await read(file)).findings, ['card'])
+  assert.deepEqual((await read(file)).questions.open, ['sign'])
   assert.equal((await read(file, { sign: 'spent' })).amounts, '9.00')
 })
 
@@ -87,10 +90,10 @@ test('OFX payments that equal the balance stay', async () => {
   const toppedUp = [1, 2, 3, 4, 5, 6, 7].map((day) =>
     day % 3 === 2 ? ['POS', day, -50, 'Fuel'] : ['CREDIT', day, 50, 'Top-up'],
   )
-  assert.equal((await read(ofxFile(toppedUp, { ledger: 150 }))).count, 7)
+  assert.equal((await readWith(ofxFile(toppedUp, { ledger: 150 }), 'payment')).count, 7)
 
   const byChance = [-10, -10, -5, -15].map((amount, i) => ['POS', i + 1, amount, 'Shop'])
-  assert.equal((await read(ofxFile(byChance))).count, 4)
+  assert.equal((await readWith(ofxFile(byChance), 'payment')).count, 4)
 })
 
 test('OFX without signs goes by its types, and asks about a transfer', async () => {
@@ -123,7 +126,7 @@ test('CAMT balances check the sums, and a report has the ids of the statement', 
     },
   ]
   const balanced = await read(camtFile(statements(-20)))
-  const unbalanced = await read(camtFile(statements(20)))
+  const unbalanced = await readWith(camtFile(statements(20)), 'ignore')
 
   assert.equal(balanced.confirmed, true)
   assert.deepEqual(balanced.findings, [])
@@ -148,19 +151,22 @@ test('a status is found by its values', async () => {
     (await read(unknown)).doubts.map(({ text }) => text),
     ['Kirjattu', 'Odottaa'],
   )
-  assert.equal((await read(unknown, { settled: { 'status:odottaa': 'unbooked' } })).amounts, '-1.00 -2.00')
+  assert.equal(
+    (await read(unknown, { settled: { 'status:kirjattu': 'booked', 'status:odottaa': 'unbooked' } })).amounts,
+    '-1.00 -2.00',
+  )
 
   assert.deepEqual((await read(table('Buchungsstatus', 'Verbucht', 'Disponiert'))).findings, ['status', 'status'])
 
   // Some banks mark only the pending rows.
-  const sparse = await read(table('Xyz', '', '', 'Pending'))
+  const sparse = await readWith(table('Xyz', '', '', 'Pending'), 'unbooked')
   assert.equal(sparse.amounts, '-1.00 -2.00')
   assert.deepEqual(sparse.findings, ['status'])
 
   // A category is no status, even if one of its words looks like "reserved".
   assert.deepEqual((await read(table('Category', 'Food', 'Food', 'Travel'))).findings, [])
-  assert.equal((await read(table('Category', 'Food', 'Food', 'Reservations'))).count, 3)
-  assert.equal((await read(table('Xyz', 'Food', 'Food', 'Reservations'))).count, 3)
+  assert.equal((await readWith(table('Category', 'Food', 'Food', 'Reservations'), 'booked')).count, 3)
+  assert.equal((await readWith(table('Xyz', 'Food', 'Food', 'Reservations'), 'booked')).count, 3)
 })
 
 test('text beyond the header is kept, and a shifted value is not misread', async () => {
@@ -372,7 +378,7 @@ test('XLSX: only text cells show the decimal mark of a text cell', async () => {
   assert.deepEqual((await read(xlsxFile({ orders }))).questions.open, ['decimal'])
 })
 
-test('XLSX: equal payments on two sheets stay two, with a warning, and a second copy of the file adds none', async () => {
+test('XLSX: equal payments on two sheets are asked about, and a second copy of the file adds none', async () => {
   const row = [day, 'Tea', -1]
   const oneSheet = await read(xlsxFile({ A: [header, row, row] }))
   assert.equal(oneSheet.count, 2)
@@ -380,13 +386,16 @@ test('XLSX: equal payments on two sheets stay two, with a warning, and a second 
 
   for (const second of [header, header.with(1, 'Description')]) {
     const file = new File([await xlsxFile({ A: [header, row], B: [second, row] })], 'file')
-    const { parts } = await readExport([file, file])
+    const readTwice = async (settled) => {
+      const { parts } = await readExport([file, file], { answers: withUsualSign({ settled }) })
+      const ids = new Set(parts.flatMap(({ months }) => [...months.values()].flat()).map(({ id }) => id))
+      return { ids: [...ids], questions: parts.at(-1).questions }
+    }
 
-    assert.deepEqual(
-      parts.flatMap(({ months }) => [...months.values()].flat()),
-      oneSheet.records,
-    )
-    assert.deepEqual(parts.at(-1).notes.at(-1), { kind: 'sheets', file: 'file [B]', row: 2 })
+    const ids = oneSheet.records.map(({ id }) => id)
+    assert.deepEqual((await readTwice({})).questions.open, ['settled'])
+    assert.deepEqual((await answering(['payment'], readTwice)).ids, ids)
+    assert.deepEqual((await answering(['repeat'], readTwice)).ids, ids.slice(0, 1))
   }
 })
 

@@ -18,12 +18,12 @@ import { forEveryLayout } from './import-answers.js'
 const count = Number(process.argv[2] ?? 2000)
 const randomBelow = seeded(Number(process.argv[3] ?? 1))
 const maxCompared = 500 // files of each format that the earlier release imports too
+const formerGuesses = ['sign', 'doubt minus', 'doubt row', 'doubt currency'] // the earlier release guessed these
 const earlierDir = process.env.EARLIER_CLIENT
 const earlierRelease = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
 
 /**
- * Imports a file, and answers each question correctly until none is left. It sets the sign only if that is asked, or
- * reported as a guess.
+ * Imports a file, and answers each question correctly until none is left.
  */
 async function importWithAnswers({ text, file = text, truth, settle }, read = readExport) {
   const answers = { settled: {} }
@@ -33,11 +33,10 @@ async function importWithAnswers({ text, file = text, truth, settle }, read = re
     const [part] = parts
     const { open, unsure, doubts = [] } = part.questions
     const unanswered = doubts.filter(({ answer }) => !answer)
-    const isSignGuessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
     const questions = open.filter((name) => name !== 'settled')
     if (unsure) questions.push('columns')
-    if (isSignGuessed) questions.push('sign')
     if (questions.length + unanswered.length === 0) return { part, asked }
+    if (read === readExport && !unsure) assert.equal(part.count, 0, `records before the answers:\n${text}`)
 
     for (const name of questions) {
       answers[name] = truth[name]
@@ -46,7 +45,7 @@ async function importWithAnswers({ text, file = text, truth, settle }, read = re
 
     for (const doubt of unanswered) {
       answers.settled[doubt.id] = settle(doubt)
-      if (!doubt.optional) asked.add(`doubt ${doubt.kind}`)
+      asked.add(`doubt ${doubt.kind}`)
     }
   }
 
@@ -102,7 +101,7 @@ async function changeSinceEarlier(layout, part, asked) {
   const ids = new Set(recordsOf(part).map(({ id }) => id))
   if (recordsOf(before.part).some(({ id }) => !ids.has(id))) return 'its ids have changed'
 
-  const added = [...asked].filter((name) => !before.asked.has(name) && name !== 'doubt currency')
+  const added = [...asked].filter((name) => !before.asked.has(name) && !formerGuesses.includes(name))
   return added.length > 0 ? `it has new questions: ${added}` : undefined
 }
 

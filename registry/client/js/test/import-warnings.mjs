@@ -1,11 +1,11 @@
-// Tables that look ordinary and are not: each is read rightly, or gets a warning whose answer corrects it.
+// Tables that look ordinary and are not: each is read rightly, or gets a question.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readExport } from '../import/index.js'
 import { Known } from '../import/known.js'
 import { forEveryLayout } from './import-answers.js'
 
-/** Imports a table. `warnings` has the kind and the assumption of each unanswered doubt. */
+/** Imports a table. `kinds` has the kind of each unanswered doubt. */
 async function read(lines, answers) {
   const options = { answers: forEveryLayout({ sign: 'received', currency: 'EUR', ...answers }) }
   const { parts } = await readExport([new Blob([lines.join('\n')])], options)
@@ -19,7 +19,7 @@ async function read(lines, answers) {
     amounts: records
       .map(({ transactionAmount: { amount, currency } }) => amount + currency.replace('EUR', ''))
       .join(' '),
-    warnings: doubts.map(({ kind, assumed }) => `${kind}=${assumed}`).join(' '),
+    kinds: doubts.map(({ kind }) => kind).join(' '),
   }
 }
 
@@ -29,31 +29,34 @@ async function readWithChoice(lines, choice) {
   return read(lines, { settled: { [doubts[0].id]: choice } })
 }
 
-async function assertImport(lines, wantAmounts, wantWarnings, answers) {
-  const { amounts, warnings } = await read(lines, answers)
-  assert.deepEqual({ lines, amounts, warnings }, { lines, amounts: wantAmounts, warnings: wantWarnings })
+/** `question` is empty, or has the kind of the one doubt and the answer to give, such as "unit=whole". */
+async function assertImport(lines, wantAmounts, question, answers) {
+  const [wantKinds, choice] = question.split('=')
+  const { amounts, kinds } = await read(lines, answers)
+  assert.deepEqual({ lines, amounts, kinds }, { lines, amounts: choice ? '' : wantAmounts, kinds: wantKinds })
+  if (choice) assert.equal((await readWithChoice(lines, choice)).amounts, wantAmounts)
 }
 
 const purchases = ['Date,Text,Amount', '2026-03-02,Tea,-5.10', '2026-03-03,Inn,-18.00']
 
-test('a table of payments above the header counts with a warning, and changes no other id', async () => {
+test('a table of payments above the header is asked about, and changes no other id', async () => {
   const lines = ['Entered,Description,Debit,Credit', '2026-03-01,Repayment,,90.00', ...purchases]
   await assertImport(lines, '-5.10 -18.00 90.00', 'row=payment')
   await assertImport(['Pending transactions', ...lines], '-5.10 -18.00', '')
 
   const alone = await read(purchases)
-  assert.deepEqual((await read(lines)).records.slice(0, 2), alone.records)
+  assert.deepEqual((await readWithChoice(lines, 'payment')).records.slice(0, 2), alone.records)
   assert.deepEqual((await readWithChoice(lines, 'balance')).records, alone.records)
 })
 
-test('another row above the header that may be a payment gets a warning, and can be kept', async () => {
+test('another row above the header that may be a payment gets a question, and can be kept', async () => {
   for (const above of ['2026-03-01,Cab,-9.00', '7,2026-03-01,Cab,-9.00', 'Who,When,Sum\nCab,2026-03-01,-9.00']) {
     await assertImport([above, ...purchases], '-5.10 -18.00', 'row=balance')
     assert.match((await readWithChoice([above, ...purchases], 'payment')).amounts, /-9\.00/)
   }
 })
 
-test('an ordinary title with a date and a number gets no warning', async () => {
+test('an ordinary title with a date and a number gets no question', async () => {
   for (const title of [
     'Due on,2026-04-01,80.00',
     '2026-03-01,Opening balance,80.00',
@@ -97,7 +100,7 @@ test('a heading that names cents is believed, with the minor unit of each curren
   await assertImport(['Date,Text,Amount (dollars and cents)', ...purchases.slice(1)], '-5.10 -18.00', '')
 })
 
-test('amounts without decimals get a warning, unless that is usual in their currency', async () => {
+test('amounts without decimals get a question, unless that is usual in their currency', async () => {
   const lines = ['Date,Text,Amount', ...wholeRows]
   await assertImport(lines, '-510.00 -1800.00 7.00', 'unit=whole')
   await assertImport(lines, '-510.00HUF -1800.00HUF 7.00HUF', '', { currency: 'HUF' })
@@ -124,15 +127,15 @@ test('named cents stay cents beside some decimals', async () => {
   assert.equal((await readWithChoice(withFees, 'fee')).amounts, '-5.10 -18.00 -0.30 -1.00')
 })
 
-test('amounts without decimals get their warning however the sign is written', async () => {
+test('amounts without decimals get their question however the sign is written', async () => {
   for (const amount of ['(510)', '−510', '510-', '510 DR']) {
     await assertImport(tableOf('Amount', amount), '-510.00', 'unit=whole')
   }
 })
 
-test("she is asked if only the account's amount has the sign", async () => {
+test("the holder is asked if only the account's amount has the sign", async () => {
   const lines = tableOf('Amount,Currency,Amount in EUR', '5.10,EUR,-5.10', '20.00,USD,-18.00', '9.00,USD,8.00')
-  assert.equal((await read(lines)).warnings, 'column=ignore')
+  assert.equal((await read(lines)).kinds, 'column')
   assert.equal((await readWithChoice(lines, 'amount')).amounts, '-5.10 -18.00 8.00')
 })
 

@@ -343,6 +343,7 @@ function correctChoice({ id, kind, text }, row, { headings, statuses, directions
     case 'conversion':
       return id === `conversion:${roles.indexOf('amount') + 1}` ? 'converted' : 'original'
     case 'table':
+    case 'minus':
       return 'received'
     case 'balance':
       return 'ignore'

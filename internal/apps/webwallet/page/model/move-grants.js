@@ -60,6 +60,18 @@ function isLeftBehind(session, { status, content }) {
 }
 
 /**
+ * Whether a vault would accept a successor of a grant in its place. It would not after a recovery has undone the move
+ * or the creation of one of the grant's strands.
+ * @param {Session} session
+ * @param {VerifiedGrant} grant
+ */
+export function canBeKept({ strands, strandsListed }, { content }) {
+  if (!strandsListed) return true // only the vault can tell
+  const listed = strands.map(({ strand }) => strand).filter((strand) => belongsTo(content, strand))
+  return listed.length > 0 && content.paths.every((path) => listed.some((strand) => strand.path === path))
+}
+
+/**
  * The paths of a successor. They keep their order, by which a company tells them apart.
  * @param {VerifiedGrant} grant
  * @param {Pair[]} pairs

@@ -2,6 +2,7 @@
 // sheet and one new device can change the passport.
 import { newRecoveryKey, undoable, update } from '../../../../../registry/client/js/index.js'
 import { lacksHeadOf } from './loss.js'
+import { forgetRemovedPasskeys } from './own-passkeys.js'
 import { awaitsRepair, commit, finalAt, readPassport, resend, send } from './passport.js'
 import { Problem } from './problem.js'
 import { baseFor, requireReviewed, signListing } from './recovery.js'
@@ -97,7 +98,18 @@ export async function replaceSheet(host, oldKey, sheet, device, review) {
 
   const replacement = /** @type {Change} */ (updated.changes.find((change) => change.record.rotation[0] === newKey))
   new Store(sheet.id).set('seen', replacement.seq) // the holder has just gone through the history
+  await forgetRemovedPasskeys(updated)
   return undoableUntil(host, updated, replacement)
+}
+
+/**
+ * Whether the passport has a new sheet now. A replacement can fail after its first operation.
+ * @param {Host} host
+ * @param {NewSheet} sheet
+ */
+export async function isInForce(host, sheet) {
+  const { record } = await readPassport(host, sheet.id)
+  return record.rotation[0] === sheet.key.multikey
 }
 
 /**

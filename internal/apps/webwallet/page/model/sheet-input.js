@@ -82,6 +82,20 @@ export function readSheet(source, wordList) {
 }
 
 /**
+ * Throws unless a handwritten copy, as it is typed for a recovery, is this sheet.
+ * @param {Sheet} sheet
+ * @param {{ id: string, words: string }} typed
+ * @param {string[]} wordList
+ */
+export function checkCopy(sheet, typed, wordList) {
+  const copy = readSheet(typedSheet(typed.id, typed.words), wordList)
+  if (copy.id !== sheet.id) throw new Problem('error.sheet.group')
+
+  const wrong = sheet.words.findIndex((word, i) => copy.words[i] !== word)
+  if (wrong >= 0) throw new Problem('error.sheet.wrong', { place: wrong + 1 })
+}
+
+/**
  * Picks the identifier and the numbered words out of any text. Returns undefined unless all are there.
  * @param {string | Uint8Array} source
  * @param {string[]} wordList

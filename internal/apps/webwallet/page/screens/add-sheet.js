@@ -58,7 +58,8 @@ export async function newSheetPage(host, id, addKey, onDone, lead) {
     await onDone()
   }
 
-  return recoverySheetPage(host, sheet, onVerified, { lead })
+  const warning = sheet.replacesEarlier ? t('addSheet.another') : undefined
+  return recoverySheetPage(host, sheet, onVerified, { lead, warning })
 }
 
 /**

@@ -53,7 +53,7 @@ export const changeSummary = (change, evidence) => effectTexts(change, evidence)
  * @param {Evidence} evidence
  * @param {string} [passkey] the rotation key of this device
  */
-export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys }, passkey) {
+export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys, unsure }, passkey) {
   const { time, signer, act } = change
   if (act === 'create' || isHandover(change)) return dateTime(time)
 
@@ -61,6 +61,7 @@ export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys }, passk
   const times = { time: dateTime(time), added: addedAt ? date(addedAt) : undefined }
   if (signer === passkey) return t('change.by.passkey', times)
   if (!addedAt) return t('change.by.unknown', times)
+  if (unsure?.has(signer)) return t('change.by.recent', times)
   return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
 }
 

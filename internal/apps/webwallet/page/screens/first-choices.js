@@ -205,7 +205,7 @@ export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) 
  * @param {() => void} ask shows the questions
  */
 async function exportSummary(parts, decision, now, ask) {
-  const [{ sampleRecords }, { assumptionWarnings, currencyTotals }] = await Promise.all([
+  const [{ sampleRecords }, { currencyTotals }] = await Promise.all([
     import('./import-preview.js'),
     import('./import-money.js'),
   ])
@@ -220,12 +220,12 @@ async function exportSummary(parts, decision, now, ask) {
   const unreadCount = parts.reduce((sum, part) => sum + part.unread.length, 0)
   const allMonths = parts.flatMap((part) => [...part.months.keys()])
   const months = decision.permission.shapes ? monthChoice(decision, allMonths, now) : undefined
-  const warnings = parts.flatMap(assumptionWarnings)
+  const hadDoubts = parts.some(({ questions }) => questions?.doubts?.length)
 
   return [
     h('div', null, note(t('request.goes')), counts),
     parts.map(currencyTotals),
-    warnings.length > 0 && [warnings, actions(button(t('import.assumed.change'), ask))],
+    hadDoubts && actions(button(t('import.change'), ask)),
     unreadCount > 0 && notice('warning', t('import.unread', { count: unreadCount })),
     collapsible(
       t('request.look'),

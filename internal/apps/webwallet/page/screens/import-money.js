@@ -1,5 +1,4 @@
-// The parts of an import's preview that concern money: totals, the importer's assumptions, and overlap with stored
-// records.
+// The parts of an import's preview that concern money: totals, and overlap with stored records.
 // A part is the records of one type from one source.
 import { revertImport } from '../model/import.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -40,7 +39,7 @@ function totalsCard({ currency, count, from, to, received, spent, confirmed }) {
 /** @param {Part['notes'][number]} options */
 function importerNote({ kind, file, row, text = '' }) {
   const message = t(`import.note.${kind}`, { at: row, file, text })
-  return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', message) : note(message)
+  return ['gap', 'encoding', 'currency'].includes(kind) ? notice('warning', message) : note(message)
 }
 
 /**
@@ -50,23 +49,8 @@ function importerNote({ kind, file, row, text = '' }) {
 export function doubtLocation({ kind, file, row, text, count = 1 }) {
   return joinWithDots(
     t('import.row', { at: row, file }),
-    ['row', 'balance', 'currency', 'undated', 'unit', 'conversion'].includes(kind) && text,
+    ['row', 'balance', 'currency', 'undated', 'unit', 'conversion', 'minus'].includes(kind) && text,
     count > 1 && t('import.row.alike', { count: count - 1 }),
-  )
-}
-
-/**
- * A warning for each guess of the importer about a row or an amount, which the holder has not confirmed.
- * @param {Part} part
- */
-export function assumptionWarnings({ questions }) {
-  const unanswered = (questions?.doubts ?? []).filter(({ optional, answer }) => optional && !answer)
-  return unanswered.map((doubt) =>
-    notice(
-      'warning',
-      t(`import.assumed.${doubt.assumed}`, { currency: doubt.currency }),
-      h('div', null, doubtLocation(doubt)),
-    ),
   )
 }
 

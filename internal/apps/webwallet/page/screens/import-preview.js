@@ -10,7 +10,7 @@ import { monthName, recordRow, sourceName } from '../ui/records.js'
 import { redraw, show } from '../ui/router.js'
 import { dateTime, hasText, t } from '../ui/text.js'
 import { joinWithDots, listOf } from '../ui/words.js'
-import { assumptionWarnings, currencyTotals, largestPayments, overlapWarnings, undoImport } from './import-money.js'
+import { currencyTotals, largestPayments, overlapWarnings, undoImport } from './import-money.js'
 import { chosenHome, vaultChoice } from './vault-choice.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
@@ -45,7 +45,7 @@ export async function previewScreen(flow, found, plan) {
   const { parts, ignored } = found
   const hasQuestions = parts.some((part) => part.questions)
   const changeButton = hasQuestions ? actions(button(t('import.change'), () => flow.change(found))) : undefined
-  const corrections = await Promise.all(parts.map((part) => correctionButtons(flow, found, part, plan)))
+  const corrections = await Promise.all(parts.map((part) => correctionButtons(flow, part, plan)))
   const summaries = await Promise.all(parts.map((part, i) => partSummary(part, corrections[i], plan.counts.get(part))))
   const ignoredFiles = await ignoredFileList(ignored)
 
@@ -83,13 +83,12 @@ async function ignoredFileList(names) {
 }
 
 /**
- * The buttons that flip the sign of amounts, review assumptions, and undo earlier imports that conflict with this one.
+ * The buttons that flip the sign of amounts, and undo earlier imports that conflict with this one.
  * @param {Flow} flow
- * @param {Found} found
  * @param {Part} part
  * @param {Import} plan
  */
-async function correctionButtons(flow, found, part, plan) {
+async function correctionButtons(flow, part, plan) {
   // Answers are kept under a key that names the file's layout.
   const key = part.questions?.key ?? ''
   const sign = part.questions?.answers.sign
@@ -113,11 +112,9 @@ async function correctionButtons(flow, found, part, plan) {
       if (undone) await refresh(showProgress)
     }),
   )
-  const hasAssumptions = assumptionWarnings(part).length > 0
 
   return {
     flipSign: sign === undefined ? undefined : actions(button(t('import.turn'), flipSign)),
-    review: hasAssumptions ? actions(button(t('import.assumed.change'), () => flow.change(found))) : undefined,
     undoEarlier: undoButtons.length > 0 ? actions(undoButtons) : undefined,
   }
 }
@@ -152,8 +149,6 @@ async function partSummary(part, buttons, { fresh = 0, ...counts } = {}) {
     card(partFacts(part, fresh), note(t(`import.never.${shape}`)), await monthList(part)),
     currencyTotals(part),
     buttons.flipSign,
-    assumptionWarnings(part),
-    buttons.review,
     examples,
     await overlapWarnings(counts),
     buttons.undoEarlier,

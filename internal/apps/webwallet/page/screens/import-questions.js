@@ -40,24 +40,16 @@ const roles = [
 ]
 
 /**
- * The unanswered questions. For a card statement the sign of amounts is asked, although the importer has a guess.
  * @param {Part} part
  * @returns {string[]}
  */
-function openQuestions({ questions, notes }) {
-  const open = questions?.open ?? []
-  const isCardStatement = notes.some(({ kind }) => kind === 'card')
-  return isCardStatement ? [...open, 'sign'] : open
-}
+const openQuestions = ({ questions }) => questions?.open ?? []
 
 /**
  * Whether the holder must answer something before the part can be stored.
  * @param {Part} part
  */
-export function needsAnswers(part) {
-  const doubts = part.questions?.doubts ?? []
-  return openQuestions(part).length > 0 || doubts.some(({ answer, optional }) => !answer && !optional)
-}
+export const needsAnswers = (part) => openQuestions(part).length > 0
 
 /**
  * The names of the fields that wait for the holder's answer.
@@ -263,11 +255,11 @@ function questionFields(part, questions, idPrefix, onChange) {
  * @param {OnChange} onChange
  */
 function doubtField(doubt, id, onChange) {
-  const { kind, text, currency, choices, optional, assumed, answer } = doubt
+  const { kind, text, currency, choices, answer } = doubt
   const options = choices.map((value) => ({ value, label: t(`import.choice.${value}`, { currency }) }))
-  if (!optional) options.unshift({ value: '', label: t('form.choose') })
+  options.unshift({ value: '', label: t('form.choose') })
 
-  const value = answer ?? (optional ? assumed : '')
+  const value = answer ?? ''
   return field(
     { label: t(`import.doubt.${kind}`, { text, currency }), hint: doubtLocation(doubt) },
     select(options, { id, value, onchange: ({ target }) => onChange({ settled: { [doubt.id]: target.value } }) }),

@@ -2,10 +2,11 @@
 // In the model, a folder is a "strand", and a vault is a "provider".
 import { nameOf } from '../model/parties.js'
 import { form } from '../ui/actions.js'
+import { termsInBrief } from '../ui/grants.js'
 import { choices, note, notice } from '../ui/parts.js'
 import { show } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { expiryText, fileName, folderName, granteeName, joinWithDots, listOf, sharedIn, sizeText } from '../ui/words.js'
+import { fileName, folderName, granteeName, joinWithDots, listOf, reviewed, sizeText } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -134,7 +135,7 @@ export function grantChoice(
           value: grant.name,
           label: granteeName(grant),
           checked: isChecked(grant),
-          detail: joinWithDots(sharedIn(session, grant), expiryText(grant)),
+          detail: reviewed(grant, termsInBrief(session, grant)),
         })),
       ),
       note(hint),

@@ -5,9 +5,10 @@
 // `open` lists the changes that it can still undo, and `evidence` is what is known of their keys, folders and vaults.
 import { readDisclosure } from '../../../../../registry/client/js/index.js'
 import { effects } from '../model/history.js'
+import { forgetRemovedPasskeys } from '../model/own-passkeys.js'
 import { finalAt } from '../model/passport.js'
 import { Problem } from '../model/problem.js'
-import { firstSuspect, gatherEvidence, isFamiliar } from '../model/recent.js'
+import { advise, gatherEvidence, recentDevices } from '../model/recent.js'
 import { baseFor, listDevice, openSheet } from '../model/recovery.js'
 import { savedSheet, typedSheet } from '../model/sheet-input.js'
 import { Steps, Store } from '../model/store.js'
@@ -25,7 +26,7 @@ import { localhostWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Device } from '../model/passkey.js' */
-/** @import { Evidence } from '../model/recent.js' */
+/** @import { Advice, Evidence } from '../model/recent.js' */
 /** @import { NewSheet } from '../model/replacement.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { IconName } from '../ui/icons.js' */
@@ -83,13 +84,17 @@ export default function sheetStep(context) {
 
     const storedStrands = new Store(found.passport.id).get('strands') ?? []
     const disclosures = await Promise.all(storedStrands.map(readDisclosure))
-    const opened = { ...found, evidence: await gatherEvidence(host, found.passport, found.key, disclosures) }
+    const evidence = await gatherEvidence(host, found.passport, found.key, disclosures)
     if (signal.aborted) return
+    if (mode === 'replace-sheet') {
+      const { country, recoveryWindowSeconds } = found.passport
+      evidence.unsure = recentDevices(evidence, (host.registry(country).now() - recoveryWindowSeconds) * 1000)
+    }
 
-    const isDoubtful = (/** @type {Change} */ change) => mode !== 'add-device' || !isFamiliar(change, opened.evidence)
-    const hasDoubtfulChanges = opened.open.some(isDoubtful)
-    if (hasDoubtfulChanges || blockingChange(opened)) show(changesStep(context, opened))
-    else await afterReview(context, opened)
+    const opened = { ...found, evidence }
+    const needsNoReview = mode === 'add-device' && adviceFor(context, opened).kind === 'keep'
+    if (needsNoReview || opened.open.length === 0) await afterReview(context, opened)
+    else show(changesStep(context, opened))
   }
 
   return page(
@@ -109,16 +114,6 @@ export default function sheetStep(context) {
 }
 
 /**
- * The change that must be undone before the sheet can add a device, if there is one.
- * @param {OpenedSheet} opened
- */
-function blockingChange({ open: undoable, key }) {
-  return undoable.find(
-    ({ act, record }) => ['transfer', 'deactivate'].includes(act) || !record.rotation.includes(key.multikey),
-  )
-}
-
-/**
  * Shows the passport's id if a typing error in it was corrected.
  * @param {OpenedSheet} opened
  */
@@ -128,18 +123,32 @@ function correctedIdNotice({ idCorrected, passport }) {
 }
 
 /**
- * The change from which to undo by default: the first that is suspect or blocks the sheet.
  * @param {Context} context
  * @param {OpenedSheet} opened
  */
-function suggestedUndo(context, opened) {
-  const { open: undoable, evidence } = opened
-  const blocking = blockingChange(opened)
-  // The Security screen has shown these changes, and the holder has not acknowledged them.
-  const unacknowledged = context.session?.news.map((change) => change.name)
-  const suspect = firstSuspect(undoable, evidence) ?? undoable.find((change) => unacknowledged?.includes(change.name))
-  if (!blocking) return suspect
-  return suspect && suspect.seq < blocking.seq ? suspect : blocking
+function adviceFor({ params: [mode] }, { open: undoable, evidence, key }) {
+  return advise(undoable, evidence, { sheet: key.multikey, keepsDevices: mode === 'add-device' })
+}
+
+/**
+ * The value of the option to check, or undefined if the holder must choose.
+ * @param {Advice} advice
+ */
+function preselection({ kind, change }) {
+  if (kind === 'keep') return ''
+  return kind === 'undo' ? change?.name : undefined
+}
+
+/**
+ * @param {Advice} advice
+ * @param {OpenedSheet} opened
+ */
+function adviceText({ kind, change }, { open: undoable, evidence }) {
+  const hasUnnamedFolders = undoable.some((other) =>
+    effects(other, evidence.known).some((effect) => effect.kind === 'strands'),
+  )
+  if (kind === 'unsure' && hasUnnamedFolders) return t('recover.suggest.unnamed')
+  return t(`recover.suggest.${kind}`, { change: change && changeSummary(change, evidence) })
 }
 
 /**
@@ -151,8 +160,8 @@ function suggestedUndo(context, opened) {
  */
 function changesStep(context, opened, chosen) {
   const { passport, open: undoable, key, evidence } = opened
-  const suggested = suggestedUndo(context, opened)
-  const selected = chosen ?? suggested?.name ?? ''
+  const advice = adviceFor(context, opened)
+  const selected = chosen ?? preselection(advice)
   const options = [
     ...undoable.map((change) => ({
       value: change.name,
@@ -162,14 +171,9 @@ function changesStep(context, opened, chosen) {
     { value: '', label: t('recover.changes.none'), detail: t('recover.changes.final') },
   ]
 
-  const hasUnnamedFolders = undoable.some((change) =>
-    effects(change, evidence.known).some(({ kind }) => kind === 'strands'),
-  )
-  let advice = t(hasUnnamedFolders ? 'recover.suggest.unnamed' : 'recover.suggest.none')
-  if (suggested) advice = t('recover.suggest', { change: changeSummary(suggested, evidence) })
-
   /** @param {FormData} data */
   function submit(data) {
+    if (!data.has('undo')) throw new Problem('error.recover.choose')
     const undo = undoable.find((change) => change.name === data.get('undo'))
     baseFor(passport, key, undo) // throws if the sheet cannot continue from there
     return afterReview(context, opened, undo)
@@ -178,7 +182,7 @@ function changesStep(context, opened, chosen) {
   return page(
     { title: t('recover.changes'), lead: t('recover.changes.lead') },
     correctedIdNotice(opened),
-    notice('info', h('strong', null, advice), ' ', t('recover.suggest.time')),
+    notice('info', h('strong', null, adviceText(advice, opened)), ' ', t('recover.suggest.time')),
     form(
       t('continue'),
       submit,
@@ -186,7 +190,7 @@ function changesStep(context, opened, chosen) {
         { legend: t('recover.changes.first'), name: 'undo' },
         options.map((option) => ({ ...option, checked: option.value === selected })),
       ),
-      note(t('recover.changes.note', { time: new Date(finalAt(passport, suggested ?? undoable[0])) })),
+      note(t('recover.changes.note', { time: new Date(finalAt(passport, undoable[0])) })),
     ),
   )
 }
@@ -234,7 +238,7 @@ function passkeyStep(context, opened, undo, newSheet) {
 
   /** @param {ShowProgress} showProgress */
   async function sign(showProgress) {
-    device ??= await (reusesPasskey ? session.askPasskey() : newPasskey(passport.id))
+    device ??= await (reusesPasskey ? session.askPasskey() : newPasskey(passport.id, { another: true }))
     if (!device) return // the holder declined to store keys in the browser
     showProgress(t(newSheet ? 'replace.signing' : 'passkey.listing'))
     const needsReview = replacesDevices || undone.length > 0
@@ -250,7 +254,9 @@ function passkeyStep(context, opened, undo, newSheet) {
     if (newSheet) return finishReplacement(host, key, newSheet, device, review)
 
     await listDevice(host, key, device, { ...review, alone: replacesDevices })
-    await enterSession(await openSession(host, device), needsReview ? '#/review' : undefined)
+    const recovered = await openSession(host, device)
+    await forgetRemovedPasskeys(recovered.passport)
+    await enterSession(recovered, needsReview ? '#/review' : undefined)
     toast(t(needsReview ? 'recover.done' : 'add-device.done'))
   }
 
@@ -261,6 +267,9 @@ function passkeyStep(context, opened, undo, newSheet) {
   else outcomes.push(['phone', t(undo ? 'undo.devices' : 'add-device.devices')])
   if (keptCount > 0) outcomes.push(['clock', t('recover.kept', { count: keptCount })])
 
+  let action = reusesPasskey ? 'recover.confirm' : 'passkey.create'
+  if (newSheet) action = 'replace.confirm'
+
   return page(
     { title: t(reusesPasskey ? 'recover.confirm' : 'passkey.title'), lead: t('recover.fits') },
     correctedIdNotice(opened),
@@ -268,7 +277,7 @@ function passkeyStep(context, opened, undo, newSheet) {
     undo && undoWarning(undone, evidence),
     card(points(outcomes)),
     actions(
-      button(t(reusesPasskey ? 'recover.confirm' : 'passkey.create'), sign, { kind: 'primary' }),
+      button(t(action), sign, { kind: 'primary' }),
       undoable.length > 0 && button(t('recover.look'), reviewChanges, { kind: 'quiet' }),
     ),
     localhostWarning(host),

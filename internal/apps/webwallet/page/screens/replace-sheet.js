@@ -2,15 +2,14 @@
 import { newRecoveryKey } from '../../../../../registry/client/js/index.js'
 import { isRegistryError } from '../model/passport.js'
 import { Problem } from '../model/problem.js'
-import { checkReplaceable, readNewSheet, replaceSheet } from '../model/replacement.js'
+import { checkReplaceable, isInForce, readNewSheet, replaceSheet } from '../model/replacement.js'
 import { savedSheet, typedSheet } from '../model/sheet-input.js'
-import { Store } from '../model/store.js'
+import { forgetUnfinishedSheet, hasUnfinishedSheet, noteUnfinishedSheet } from '../model/unfinished-sheet.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { card, field, note, notice, page, points } from '../ui/parts.js'
 import { enterSession, show } from '../ui/router.js'
 import { durationText, t } from '../ui/text.js'
-import { hasUnfinishedSheet } from './sheet-warnings.js'
 import { recoverySheetPage, secretField } from './sheet.js'
 import { openSession } from './sign-in.js'
 
@@ -40,14 +39,14 @@ let pendingSheet
 export async function newSheetStep(host, id, oldKey, review, onChecked) {
   const { passport, lost } = await checkReplaceable(host, id, oldKey, review)
   // If the lost change is a replacement, vaults that saw it would never accept another sheet.
-  if (lost) return enterSheetStep(host, passport, onChecked, true)
+  if (lost) return enterSheetStep(host, passport, oldKey, onChecked, true)
 
   async function create() {
     if (pendingSheet?.id !== id) pendingSheet = { id, ...(await newRecoveryKey(await host.words())) }
-    show(sheetPage(host, pendingSheet, onChecked))
+    show(sheetPage(host, oldKey, pendingSheet, onChecked))
   }
 
-  const enter = () => show(enterSheetStep(host, passport, onChecked, false))
+  const enter = () => show(enterSheetStep(host, passport, oldKey, onChecked, false))
   return page(
     { title: t('replace.new'), lead: t('replace.new.lead') },
     pendingSheet?.id !== id && hasUnfinishedSheet(passport) && notice('warning', t('replace.unfinished')),
@@ -68,10 +67,11 @@ export async function newSheetStep(host, id, oldKey, review, onChecked) {
  * Asks for a new sheet that the holder has already.
  * @param {Host} host
  * @param {Passport} passport
+ * @param {Key} oldKey
  * @param {OnChecked} onChecked
  * @param {boolean} lost whether a restore of the registry has lost changes
  */
-function enterSheetStep(host, passport, onChecked, lost) {
+function enterSheetStep(host, passport, oldKey, onChecked, lost) {
   const fileInput = h('input', { type: 'file' })
   const wordsInput = h('textarea', { name: 'words', rows: 5, lang: 'en', ...secretField })
   // Whichever was given last counts, the file or the words.
@@ -82,7 +82,7 @@ function enterSheetStep(host, passport, onChecked, lost) {
   async function submit() {
     const file = fileInput.files?.[0]
     const source = file ? await savedSheet(file) : typedSheet(passport.id, wordsInput.value)
-    show(sheetPage(host, await readNewSheet(host, passport, source), onChecked))
+    show(sheetPage(host, oldKey, await readNewSheet(host, passport, source), onChecked))
   }
 
   return page(
@@ -100,11 +100,12 @@ function enterSheetStep(host, passport, onChecked, lost) {
 /**
  * Shows a new sheet, and checks the holder's copy. A typed sheet is shown too, since its checksum misses some typos.
  * @param {Host} host
+ * @param {Key} oldKey
  * @param {NewSheet} sheet
  * @param {OnChecked} onChecked
  */
-function sheetPage(host, sheet, onChecked) {
-  new Store(sheet.id).set('newSheet', sheet.key.multikey)
+function sheetPage(host, oldKey, sheet, onChecked) {
+  noteUnfinishedSheet(sheet.id, oldKey.multikey, sheet.key.multikey)
   const lead = t(sheet.typed ? 'replace.sheet.compare' : 'replace.sheet.lead')
   return recoverySheetPage(host, sheet, () => onChecked(sheet), { lead, remark: t('replace.sheet.remark') })
 }
@@ -118,12 +119,13 @@ function sheetPage(host, sheet, onChecked) {
  * @param {Review} review
  */
 export async function finishReplacement(host, oldKey, sheet, device, review) {
-  const finalTime = await replaceSheet(host, oldKey, sheet, device, review).catch((error) => {
+  const finalTime = await replaceSheet(host, oldKey, sheet, device, review).catch(async (error) => {
     if (!isRegistryError(error, 'quota')) throw error
-    throw new Problem('error.replace.quota', { wait: durationText((error.retryAfter || 60) * 1000) }, { cause: error })
+    const key = (await isInForce(host, sheet)) ? 'error.replace.quotaAfter' : 'error.replace.quota'
+    throw new Problem(key, { wait: durationText((error.retryAfter || 60) * 1000) }, { cause: error })
   })
   pendingSheet = undefined
-  new Store(sheet.id).remove('newSheet')
+  forgetUnfinishedSheet(sheet.id)
 
   const proceed = async () => enterSession(await openSession(host, device), '#/review')
   show(

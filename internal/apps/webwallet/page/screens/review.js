@@ -1,12 +1,14 @@
 // After a device was removed from the passport, its grants stop working. Here the holder reissues or revokes each.
+import { canBeKept } from '../model/move-grants.js'
 import { listGrants, replaceGrant, revokeAll } from '../model/permissions.js'
 import { actions, button, form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
+import { termsInBrief } from '../ui/grants.js'
 import { choices, note, notice, page } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { granteeName, listOf, reviewed, sharedIn } from '../ui/words.js'
+import { granteeName, listOf, reviewed } from '../ui/words.js'
 import { confirmRevocation } from './revoke-dialog.js'
 import { sheetWarnings } from './sheet-warnings.js'
 
@@ -61,10 +63,12 @@ export default async function reviewScreen({ session }) {
     await proceed()
   }
 
-  const options = grants.map((grant) => ({
+  const lost = grants.filter((grant) => !canBeKept(session, grant))
+  const keepable = grants.filter((grant) => !lost.includes(grant))
+  const options = keepable.map((grant) => ({
     value: grant.name,
     label: granteeName(grant),
-    detail: reviewed(grant, sharedIn(session, grant)),
+    detail: reviewed(grant, termsInBrief(session, grant)),
   }))
 
   return page(
@@ -73,7 +77,9 @@ export default async function reviewScreen({ session }) {
     form(
       { text: t('review.apply'), beside: [button(t('review.later'), proceed)] },
       submit,
-      choices({ legend: t('review.legend'), name: 'keep', several: true }, options),
+      options.length > 0 && choices({ legend: t('review.legend'), name: 'keep', several: true }, options),
+      lost.length > 0 &&
+        notice('warning', t('review.lost', { companies: listOf([...new Set(lost.map(granteeName))]) })),
       note(t('review.note')),
     ),
     hints,

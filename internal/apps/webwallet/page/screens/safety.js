@@ -8,6 +8,7 @@ import { finalAt, sheetOf } from '../model/passport.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
+import { lockAll } from '../ui/frame.js'
 import { badge, card, collapsible, facts, list, note, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { navigate, redraw } from '../ui/router.js'
 import { countryName, dateTime, durationText, t } from '../ui/text.js'
@@ -58,19 +59,38 @@ export default async function safetyScreen({ session, host, signal }) {
  * @param {boolean} hasWarnings whether the screen warns of something else
  */
 function statusNotice(session, hasWarnings) {
+  if (session.state === 'removed') return removalNotice(session)
   if (session.news.length > 0) return alarm(session, session.news)
-  if (session.state === 'removed') {
-    const ownKey = session.device.rotation.multikey
-    const removal = session.passport.changes.findLast(
-      ({ base, record }) => base.rotation.includes(ownKey) && !record.rotation.includes(ownKey),
-    )
-    return alarm(session, removal ? [removal] : [])
-  }
 
   const sheetNotice = noSheetNotice(session)
   if (sheetNotice) return sheetNotice
   if (session.offline || session.loss || hasWarnings) return undefined
   return notice('good', t('safety.fine'))
+}
+
+/**
+ * Says that this passkey was removed. If the sheet has put another in its place, the holder has probably just picked
+ * the earlier of two passkeys, and is asked for the newer one first.
+ * @param {Session} session
+ */
+async function removalNotice(session) {
+  const ownKey = session.device.rotation.multikey
+  const removal = session.passport.changes.findLast(
+    ({ base, record }) => base.rotation.includes(ownKey) && !record.rotation.includes(ownKey),
+  )
+  if (!removal) return alarm(session, session.news)
+
+  const changes = session.news.length > 0 ? session.news : [removal]
+  const wasRecovery = removal.signer === sheetOf(removal.base) || removal.act === 'recover'
+  if (!wasRecovery) return alarm(session, changes)
+
+  const askForNewer = notice(
+    'warning',
+    paragraph(t('safety.earlierPasskey')),
+    actions(button(t('safety.newerPasskey'), lockAll, { kind: 'primary' })),
+  )
+  const isOwnRecovery = session.news.length === 0 && session.store.get('hers')?.includes(removal.name)
+  return isOwnRecovery ? askForNewer : [askForNewer, await alarm(session, changes)]
 }
 
 /**

@@ -1,6 +1,6 @@
 // Warnings that the recovery sheet is not the passport's only strongest key, or not the sheet that the holder expects.
 import { keysAboveSheet } from '../model/history.js'
-import { Store } from '../model/store.js'
+import { forgetUnfinishedSheet, hasUnfinishedSheet } from '../model/unfinished-sheet.js'
 import { actions, button } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { notice, paragraph } from '../ui/parts.js'
@@ -40,24 +40,12 @@ export function revivedSheetNotice({ passport, store }) {
   return notice('danger', t('replace.revived'), ' ', replaceLink())
 }
 
-/**
- * Whether this browser has shown a new sheet that the passport never got. With an operation in the outbox, that is not
- * known yet.
- * @param {Passport} passport
- */
-export function hasUnfinishedSheet({ id, changes }) {
-  const store = new Store(id)
-  const key = store.get('newSheet')
-  if (!key || store.get('outbox') || changes.length === 0) return false
-  return !changes.some((change) => change.record.rotation.includes(key))
-}
-
 /** @param {Session} session */
 function unfinishedNotice(session) {
   if (!hasUnfinishedSheet(session.passport)) return undefined
 
   const dismiss = () => {
-    session.store.remove('newSheet')
+    forgetUnfinishedSheet(session.id)
     return redraw()
   }
 

@@ -13,6 +13,12 @@ import { date, t } from '../ui/text.js'
 /** @import { ShowProgress } from '../ui/actions.js' */
 
 /**
+ * The sheets that were saved or printed. Any other is handwritten, and may have a mistake anywhere.
+ * @type {WeakSet<Sheet>}
+ */
+const exactCopies = new WeakSet()
+
+/**
  * Splits a passport's id into its prefix, such as did:dcann:de:, and 14 groups of four characters.
  * @param {string} id
  */
@@ -43,28 +49,40 @@ function pickFromRuns(runs, length) {
 }
 
 /**
- * Shows a new sheet to print or save, and then a second page on which the holder types parts of it back.
+ * Shows a new sheet to print or save, and then a second page on which the holder types it back: parts of it if
+ * it was saved or printed, and otherwise all.
  * @param {Host} host
  * @param {Sheet} sheet
  * @param {(showProgress: ShowProgress) => unknown} onVerified runs when the copy has passed the check. If it throws,
  *   the holder can try again
- * @param {{ steps?: [number, number], back?: string, lead?: string, remark?: string }} [options] steps numbers the
- *   first of the two pages. remark is printed on the sheet
+ * @param {{ steps?: [number, number], back?: string, lead?: string, remark?: string, warning?: string }} [options]
+ *   steps numbers the first of the two pages. remark is printed on the sheet, and warning is shown above it
  * @returns {HTMLElement}
  */
 export function recoverySheetPage(host, sheet, onVerified, options = {}) {
-  const { steps, back, lead = t('begin.sheet.lead'), remark } = options
+  const { steps, back, lead = t('begin.sheet.lead'), remark, warning } = options
   const notes = sheetNotes(remark)
-  const save = () => download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), ...notes]))
   const showAgain = () => show(recoverySheetPage(host, sheet, onVerified, options))
   const backButton = button(t('begin.words.back'), showAgain, { kind: 'quiet' })
+
+  function saveSheet() {
+    download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), ...notes]))
+    exactCopies.add(sheet)
+  }
+
+  function printSheet() {
+    print()
+    exactCopies.add(sheet)
+  }
 
   function showCheck() {
     /** @type {[number, number] | undefined} */
     const step = steps ? [steps[0] + 1, steps[1]] : undefined
+    const isExact = exactCopies.has(sheet)
+    const checkForm = isExact ? spotCheckForm : wholeCheckForm
     show(
       page(
-        { title: t('begin.words'), lead: t('begin.words.lead'), step },
+        { title: t('begin.words'), lead: t(isExact ? 'begin.words.lead' : 'begin.words.whole'), step },
         checkForm(host, sheet, onVerified, backButton),
       ),
     )
@@ -72,13 +90,41 @@ export function recoverySheetPage(host, sheet, onVerified, options = {}) {
 
   return page(
     { title: t('begin.sheet'), lead, back, step: steps },
+    warning && notice('danger', warning),
     notice('warning', t('begin.sheet.note')),
     actions(
-      button(t('begin.print'), () => print(), { icon: 'print' }),
-      button(t('begin.save'), save, { icon: 'download' }),
+      button(t('begin.print'), printSheet, { icon: 'print' }),
+      button(t('begin.save'), saveSheet, { icon: 'download' }),
     ),
     sheetView(sheet, notes),
     actions(button(t('begin.sheet.done'), showCheck, { kind: 'primary' })),
+  )
+}
+
+/**
+ * Asks for the whole id and all words.
+ * @param {Host} host
+ * @param {Sheet} sheet
+ * @param {(showProgress: ShowProgress) => unknown} onVerified
+ * @param {HTMLElement} backButton
+ * @returns {HTMLElement}
+ */
+function wholeCheckForm(host, sheet, onVerified, backButton) {
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    const { checkCopy } = await import('../model/sheet-input.js')
+    checkCopy(sheet, { id: String(data.get('id')), words: String(data.get('words')) }, await host.words())
+    await onVerified(showProgress)
+  }
+
+  return form(
+    { text: t('continue'), beside: [backButton] },
+    submit,
+    field({ label: t('sheet.number') }, h('textarea', { name: 'id', rows: 3, class: 'code', ...secretField })),
+    field({ label: t('begin.words.legend') }, h('textarea', { name: 'words', rows: 5, lang: 'en', ...secretField })),
   )
 }
 
@@ -90,7 +136,7 @@ export function recoverySheetPage(host, sheet, onVerified, options = {}) {
  * @param {HTMLElement} backButton
  * @returns {HTMLElement}
  */
-function checkForm(host, { id, words }, onVerified, backButton) {
+function spotCheckForm(host, { id, words }, onVerified, backButton) {
   // One random word from each third of the 24, counted from 1.
   const positions = pickFromRuns(3, 8).map((index) => index + 1)
   // One random group from each half of the id, and the last. The first group is the same in every id.

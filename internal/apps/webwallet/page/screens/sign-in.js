@@ -1,10 +1,11 @@
 // Helpers for the screens that unlock or create a passport: opening a session, and the dialogs around passkeys.
+import { notePasskey } from '../model/own-passkeys.js'
 import { createPasskey, forgetPasskey, whenBlocked, whenTapNeeded } from '../model/passkey.js'
 import { Session } from '../model/session.js'
 import { confirm } from '../ui/dialog.js'
 import { list, note, paragraph, row } from '../ui/parts.js'
 import { restoreRequestAddress } from '../ui/router.js'
-import { date, t } from '../ui/text.js'
+import { date, dateTime, t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
 
 /** @import { Host } from '../model/host.js' */
@@ -36,6 +37,7 @@ function askComplete(strands) {
  */
 export async function openSession(host, device) {
   const session = await Session.open(host, device, askComplete)
+  notePasskey(device)
 
   // Unconfirmed revocations are retried in the background, so that no screen waits for an unreachable vault.
   const hasWithdrawals = Object.keys(session.store.get('withdrawals') ?? {}).length > 0
@@ -62,9 +64,11 @@ export const confirmKeysInBrowser = () =>
 /**
  * Makes a passkey for a passport that has a sheet. The result is undefined if the holder declines keys in the browser.
  * @param {string} id the passport
+ * @param {{ another?: boolean }} [options] the passport has had a passkey, from which the name must differ
  */
-export async function newPasskey(id) {
-  const device = await createPasskey(id, passkeyName(id))
+export async function newPasskey(id, { another = false } = {}) {
+  const name = another ? t('passkey.name.new', { end: id.slice(-4), time: dateTime(Date.now()) }) : passkeyName(id)
+  const device = await createPasskey(id, name)
   if (!device.inBrowser) return device
 
   const accepted = await confirmKeysInBrowser()

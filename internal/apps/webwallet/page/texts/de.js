@@ -87,10 +87,11 @@ export default {
     'Bewahren Sie das Blatt nicht auf diesem Gerät auf. Wenn Sie es speichern, drucken Sie die Datei oder legen Sie sie auf ' +
     'einen USB-Stick, und löschen Sie sie hier: Ein Dieb, der sie findet, hat Ihren Pass für immer.',
   'begin.sheet.done': 'Ich habe mein Blatt',
-  'begin.words': 'Stichprobe zu Ihrem Blatt',
-  'begin.words.lead':
-    'Geben Sie einige Angaben von Ihrem Blatt ein. Das ist nur eine Stichprobe; vergewissern Sie sich, dass auch der ' +
-    'Rest stimmt.',
+  'begin.words': 'Prüfen Sie Ihr Blatt',
+  'begin.words.lead': 'Geben Sie einige Angaben von Ihrem gespeicherten oder gedruckten Blatt ein.',
+  'begin.words.whole':
+    'Sie haben das Blatt weder gespeichert noch gedruckt. Tippen Sie Ihre ganze Abschrift ab: Ein Fehler kann sie nutzlos machen.',
+  'addSheet.another': 'Das ist ein anderes Blatt als das zuvor gezeigte. Speichern oder notieren Sie es noch einmal.',
   'begin.word': 'Wort {place}',
   'begin.words.legend': 'Wörter',
   'begin.groups': 'Datenpass-Nummer',

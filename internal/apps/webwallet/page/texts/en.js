@@ -87,9 +87,11 @@ export default {
     'Don’t keep the sheet on this device. If you save it as a file, delete the file once you’ve printed it or copied ' +
     'it to a USB stick. Anyone who finds the sheet can take over your passport permanently.',
   'begin.sheet.done': 'I’ve saved my sheet',
-  'begin.words': 'Spot-check your sheet',
-  'begin.words.lead':
-    'Enter a few details from your copy. This is only a spot check, so make sure the rest is correct too.',
+  'begin.words': 'Check your sheet',
+  'begin.words.lead': 'Enter a few details from your saved or printed sheet.',
+  'begin.words.whole':
+    'You haven’t saved or printed the sheet, so type all of your handwritten copy. One mistake can make it useless.',
+  'addSheet.another': 'This is a different sheet from the one you saw earlier. Save or copy it again.',
   'begin.word': 'Word {place}',
   'begin.words.legend': 'Recovery words',
   'begin.groups': 'Data passport number',

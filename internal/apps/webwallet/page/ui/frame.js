@@ -24,7 +24,7 @@ const otherTabs = new BroadcastChannel('lock')
 /** Forgets all keys of this tab: they are only in the memory of its page. */
 const lock = () => location.reload()
 
-function lockAll() {
+export function lockAll() {
   otherTabs.postMessage('lock')
   lock()
 }

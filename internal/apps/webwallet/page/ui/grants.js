@@ -1,10 +1,10 @@
 // What grants allow, as lines and rows.
-import { isOpen } from '../../../../../registry/client/js/index.js'
+import { frequencyOf, isOpen } from '../../../../../registry/client/js/index.js'
 import { describeGrants } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, row } from './parts.js'
 import { t } from './text.js'
-import { expiryText, joinWithDots, rewardText, sharedIn, statusBadge } from './words.js'
+import { days, expiryText, joinWithDots, purposeName, rewardText, sharedIn, statusBadge } from './words.js'
 
 /** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -35,6 +35,22 @@ export function scopeText(session, { content, ended, shown: identityLinks }) {
   }
 
   return joinWithDots(...parts)
+}
+
+/**
+ * A grant's terms in one line, which tells it from others of the same company.
+ * @param {Session} session
+ * @param {VerifiedGrant} grant
+ */
+export function termsInBrief(session, grant) {
+  const { content } = grant
+  const limit = frequencyOf(content.frequency)
+  return joinWithDots(
+    scopeText(session, grant),
+    content.purpose && purposeName(content.purpose),
+    limit && t('terms.often.limit', { count: limit.times, days: days(limit.days) }),
+    content.consideration && t('grant.paid', { reward: rewardText(content) }),
+  )
 }
 
 /**
