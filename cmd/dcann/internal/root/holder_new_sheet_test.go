@@ -328,3 +328,15 @@ func TestRecoverWithYesNeedsUndo(t *testing.T) {
 		p.expectStdoutMatches(`granted +1 strand`, "passport", "show")
 	})
 }
+
+func TestRecoverSaysThatGrantOfUndoneMoveCannotBeKept(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.mustRun(d.moveArgs()...)
+		paper := rogue.Must(sheet.Parse([]byte(textOf(d.laptop.file("sheet")))))
+		move := d.laptop.history(string(paper.Passport)).Lineage().Head
+
+		d.laptop.resultOf("wallet recover --yes --undo %s ./sheet", move).
+			expect(program.ExitOK, "cannot be kept, because its strand is no longer at Next Vault", "!dcann grant renew")
+	})
+}

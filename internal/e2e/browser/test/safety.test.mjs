@@ -284,6 +284,30 @@ for (const prf of [true, false]) {
   })
 }
 
+test('adding a device does not undo the removal of another by default', async () => {
+  const [removed, phone, added] = [await newPhone(), await newPhone(), await newPhone()]
+  const sheet = await createPassport(removed)
+  await phone.open('#/add-device')
+  await typeSheet(phone, sheet)
+  await createPasskey(phone, true)
+  await waitForSignIn(phone)
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await phone.page.getByRole('button', { name: msgFirst('safety.remove.label') }).click()
+  await answerDialog(phone, msg('safety.remove'))
+  await waitForScreen(phone, msg('review.none'))
+
+  await added.open('#/add-device')
+  await typeSheet(added, sheet)
+  await waitForText(added, msg('recover.suggest.regain', { change: msg('change.device.removed', { count: 1 }) }))
+  assert.equal(await added.page.getByRole('radio', { checked: true }).count(), 0)
+  await checkScreen(added.page, 'recover-regain')
+  await keepAllChanges(added)
+  await createPasskey(added, true)
+  await waitForSignIn(added)
+  await reopen(removed)
+  await waitForText(removed, msg('safety.removed'))
+})
+
 test('the sheet calls off a move, and brings a closed passport back', async () => {
   const phone = await newPhone()
   const sheet = await createPassport(phone)
