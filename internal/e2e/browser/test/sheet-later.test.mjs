@@ -174,6 +174,8 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await press(phone, msg('addSheet.go'))
   const sheet = await readSheet(phone)
   assert.notDeepEqual(sheet.words, abandonedSheet.words)
+  await waitForText(phone, msg('addSheet.another'))
+  await checkScreen(phone.page, 'sheet-another')
 
   const file = await downloadWith(phone, msg('begin.save'))
   await press(phone, msg('begin.sheet.done'))
