@@ -121,6 +121,60 @@ func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
 	}
 }
 
+// slowResponse is longer than a server's idle timeout and its deadline.
+const slowResponse = 4 * time.Second
+
+// startSlow starts a server whose registry then becomes slow.
+func (r *run) startSlow() {
+	r.frontEnd = httpServer
+	r.startCounted()
+	r.network.setResponseTimes(slowResponse, slowResponse)
+}
+
+func quietSlowRegistry(r *run) {
+	r.startSlow()
+	for range 4 {
+		time.Sleep(pick(r.random, 0, 5*time.Second, 70*time.Second))
+		r.wantResults([]call{r.lookUpWithRetries(r.take(pick(r.random, 1, 1, 5)), time.Minute)}, time.Minute)
+	}
+}
+
+func busySlowRegistry(r *run) {
+	r.workload = steady
+	r.startSlow()
+	r.wantResults(r.load(20*time.Second, time.Minute), time.Minute)
+
+	// By now the resolver has measured the registry.
+	r.network.takeTraffic()
+	calls := r.load(60*time.Second, time.Minute)
+	r.wantResults(calls, 15*time.Second)
+
+	got := r.network.takeTraffic()
+	r.Logf("%d lookups, %d requests, %d of them abandoned", len(calls), got.requests, got.abandoned)
+	if 100*got.abandoned > 15*(got.requests-got.abandoned) {
+		r.Errorf("%d of %d requests were needless, want at most 15%% of the others", got.abandoned, got.requests)
+	}
+}
+
+func TestTimeoutNamesItsLimitAndSetting(t *testing.T) {
+	t.Parallel()
+	resolver.PrepareCoders()
+	testkit.Virtual(t, func(t *testing.T) {
+		r := newRun(t, 1)
+		r.setup = setup{seed: 1, frontEnd: httpServer, topology: requestBalancer, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
+		r.startCounted()
+		r.network.schedule(frozen, "xz", forever)
+
+		// After the first timeout, the next request waits longer than its caller.
+		for _, want := range []string{"silent for 2s (this resolver's setting 'node-timeout' is 2s)", "setting 'deadline' is 3s"} {
+			if c := r.lookUpWithRetries(r.take(1), 0); c.err == nil || !strings.Contains(c.err.Error(), want) {
+				t.Errorf("got the error %v, want one with %q", c.err, want)
+			}
+		}
+		r.finish()
+	})
+}
+
 func halfQuota(r *run) {
 	const (
 		rate  = 8

@@ -25,7 +25,7 @@ func TestContract(t *testing.T) {
 	checkContract(t, 1, scenarioCount)
 }
 
-const scenarioCount = 16
+const scenarioCount = 18
 
 // checkContract runs consecutive seeds. Any scenarioCount of them have each scenario.
 func checkContract(t *testing.T, first, seeds uint64) {
@@ -51,6 +51,8 @@ func checkContract(t *testing.T, first, seeds uint64) {
 		{"list through rate limit", listThroughRateLimit},
 		{"hung registry", hungRegistry},
 		{"long Retry-After", longRetryAfter},
+		{"quiet slow registry", quietSlowRegistry},
+		{"busy slow registry", busySlowRegistry},
 	}
 
 	resolver.PrepareCoders()
@@ -253,7 +255,7 @@ func slowNodes(r *run) {
 	r.network.takeTraffic()
 
 	longest := 3 * time.Second
-	if r.frontEnd == httpServer { // it takes 2 s of silence for a failure
+	if r.frontEnd == httpServer { // slower nodes time out at first: see quietSlowRegistry
 		longest = 1300 * time.Millisecond
 	}
 	slowness := between(r.random, time.Second, longest)

@@ -212,6 +212,9 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 			return transport.Failed
 		}
 
+		if e.cause == cause.Timeout && attempt.Err() != nil && try.Err() == nil {
+			e.Detail += ": the limit for one node is " + f.options.Timeout.String()
+		}
 		if e.Kind == Unreachable && (errors.Is(err, registry.Quota) || node.IsRateLimited()) {
 			e.rateLimited = true
 			e.cause = e.cause.Or(cause.Status(http.StatusTooManyRequests))

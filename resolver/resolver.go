@@ -58,7 +58,8 @@ type Options struct {
 
 	// Silence is an idle timeout: how long a node may send nothing while a request waits. Data for other requests also
 	// resets it. It allows a generous Timeout, because a node that is down fails early, but a distant node or a slow
-	// link does not. A request that asks the node to wait gets 10 s more. By default, only Timeout applies.
+	// link does not. For a node that is slow or has timed out, the limit grows up to fivefold, but not beyond 10 s. A request
+	// that asks the node to wait gets 10 s more. By default, only Timeout applies.
 	Silence time.Duration
 
 	// Transport sends the requests to nodes and witnesses. The default has the settings of client.NewTransport, and

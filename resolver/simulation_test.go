@@ -95,7 +95,8 @@ func (r *run) start() {
 		return
 	}
 
-	server := rogue.Must(api.NewResolver(api.Config{}, api.ResolverConfig{Resolver: r.resolver}, slog.New(slog.DiscardHandler)))
+	config := api.ResolverConfig{Resolver: r.resolver, NodeTimeout: resolving.DefaultNodeTimeout}
+	server := rogue.Must(api.NewResolver(api.Config{}, config, slog.New(slog.DiscardHandler)))
 	r.Cleanup(server.Close)
 	r.url = memnet.Serve(r.T, server.Handler()).URL
 	r.client = r.newClient(0)

@@ -122,6 +122,12 @@ func TestBreakerOpensForSilentNodeAndNotForBusyOne(t *testing.T) {
 				took, guard.Breaker.IsOpen())
 		}
 
+		// Quick responses bring the idle timeout back to Options.Silence.
+		d.serve("node", d.Seal())
+		for range 40 {
+			d.wantFreshError(unknownID("xz", transport.BreakAfter), Absent, "")
+		}
+
 		d.serve("node", nil)
 		var failing []func()
 		for i := range transport.BreakAfter {

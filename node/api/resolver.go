@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
@@ -39,6 +41,9 @@ type ResolverConfig struct {
 	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
 	// country may send nothing.
 	Deadline time.Duration
+
+	// NodeTimeout is the Resolver's Options.Silence. If it is set, the message of a timeout names it.
+	NodeTimeout time.Duration
 
 	// MissesPerSecond is the sustained rate of cache misses that one address may cause. The burst allows for a whole batch.
 	// One identifier may use a tenth of both. Negative: no limit.
@@ -142,6 +147,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	stamp := new(resolver.Stamp) // Find notes in it what the result depends on, so that Current can detect a change
 	q := p.query(r, w, stamp)
 
+	began := time.Now()
 	ctx := r.Context()
 	if w.batch != nil { // on a slow line, its identifiers wait for each other
 		q.Silence = p.Deadline
@@ -155,7 +161,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {
 		found = e.Result // a deactivated or erased record is a proved result too
 	} else if err != nil {
-		return nil, resolverRefusal(w.id, err)
+		return nil, resolverRefusal(w.id, p.withLimit(err, began))
 	}
 
 	v := viewOf(found)
@@ -169,6 +175,23 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 func (p *resolverRecords) query(r *http.Request, w lookup, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
 		Miss: func(registry.Country) error { return p.miss(r, w.id) }}
+}
+
+// withLimit adds the setting that governs a timeout to its message. The lookup has started at began.
+func (p *resolverRecords) withLimit(err error, began time.Time) error {
+	e, ok := errors.AsType[*resolver.Error](err)
+	if !ok || cause.Of(e) != cause.Timeout {
+		return err
+	}
+
+	named := *e // other lookups share the error
+	switch {
+	case time.Since(began) >= p.Deadline:
+		named.Detail += fmt.Sprintf(" (this resolver's setting 'deadline' is %s)", p.Deadline)
+	case p.NodeTimeout > 0:
+		named.Detail += fmt.Sprintf(" (this resolver's setting 'node-timeout' is %s)", p.NodeTimeout)
+	}
+	return &named
 }
 
 // resolverRefusal converts an error of package resolver into a registry.Error, which has an HTTP status.

@@ -41,11 +41,12 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 		return err
 	}
 
+	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
 	pages, err := p.Resolver.Bundle(ctx, string(id), p.query(r, w, nil))
 	if err != nil {
-		return resolverRefusal(id, err)
+		return resolverRefusal(id, p.withLimit(err, began))
 	}
 	b, err := pageFrom(pages, want.From)
 	if err != nil {

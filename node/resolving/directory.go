@@ -149,7 +149,7 @@ func (s *Server) listActive(ctx context.Context, c Country, role registry.Role, 
 		Country:     c.Code,
 		Nodes:       c.Nodes,
 		Transport:   c.transport,
-		PageTimeout: 5 * cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout), // NodeTimeout is meant for a single record
+		PageTimeout: 5 * s.config.NodeTimeout, // NodeTimeout is meant for a single record
 	}
 	if r.Transport == nil { // only a country from the root zone comes with a transport
 		r.Transport = s.transport

@@ -70,8 +70,7 @@ type Config struct {
 	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
 	MinFree uint64
 
-	// These are as in resolver.Options. NodeTimeout is its Timeout. Without it, a node may be silent for DefaultNodeTimeout, and
-	// take resolver.GenerousTimeout in all.
+	// These are as in resolver.Options. NodeTimeout is its Silence. Default: DefaultNodeTimeout.
 	Refresh, MaxStale, NodeTimeout time.Duration
 	Follow                         []registry.Country
 
@@ -111,6 +110,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.Zone.Dir = federation.Dir(filepath.Join(c.Data, "zone"))
 	c.HTTP.Metrics = prometheus.NewRegistry()
 	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
+	c.NodeTimeout = cmp.Or(c.NodeTimeout, DefaultNodeTimeout)
 	if c.Zone.Now == nil {
 		c.Zone.Now = time.Now
 	}
@@ -138,12 +138,9 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 
 	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
 	options := resolver.Options{
-		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: c.NodeTimeout, Follow: c.Follow,
+		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Follow: c.Follow,
+		Silence: c.NodeTimeout, Timeout: max(resolver.GenerousTimeout, 3*c.NodeTimeout),
 		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
-	}
-	if c.NodeTimeout == 0 {
-		options.Silence = DefaultNodeTimeout
-		options.Timeout = resolver.GenerousTimeout
 	}
 	s.resolver = resolver.New(trust, options)
 
@@ -153,7 +150,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
-		MissesPerSecond: c.MissesPerSecond, Role: c.Role, Countries: s.countryCodes}, log)
+		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, Role: c.Role, Countries: s.countryCodes}, log)
 	if err != nil {
 		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())

@@ -32,6 +32,7 @@ type Node struct {
 	mu         sync.Mutex
 	all        flow
 	bulk       flow
+	idle       idleState
 	obstacle   error // the last request's error, if DNS or the proxy caused it
 	lastResult time.Time
 

@@ -59,7 +59,7 @@ const hangsAfter = 10 * time.Second
 // budget. began is when the caller started waiting for the node.
 func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 	silent := min(c.Node(urls[i]).activity.SilentFor(), time.Since(began))
-	if silent >= hangsAfter {
+	if silent >= hangsAfter || c.Node(urls[i]).hasTimedOut() {
 		return true
 	}
 

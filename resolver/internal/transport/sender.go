@@ -20,8 +20,8 @@ type Sender struct {
 	Next http.RoundTripper
 	Kind Kind
 
-	// Silence is an idle timeout. The request fails when the node has sent no data for any request for this long. 0
-	// means no limit.
+	// Silence is an idle timeout. The request fails when the node has sent no data for any request for this long, or
+	// for longer if the node may be slow: see idle.go. 0 means no limit.
 	Silence time.Duration
 
 	// MaxBytes is the size at which a response body is truncated. Bodies are buffered, because they can stall too.
@@ -34,7 +34,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx := outbound.WithCopies(r.Context())
 	if s.Silence > 0 {
 		var stop func()
-		ctx, stop = silence.WithTimeout(ctx, s.Silence, &x.activity, &s.Node.activity)
+		ctx, stop = s.Node.withIdleTimeout(ctx, s.Silence, &x.activity)
 		defer stop()
 	}
 

@@ -1,0 +1,65 @@
+package transport
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/silence"
+)
+
+// This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only
+// slow, so the node would look dead for as long as it is slow.
+
+// idleStretch is how many times longer than Sender.Silence a request may wait, but not beyond hangsAfter.
+const idleStretch = 5
+
+// idleState is what a node's timeouts have shown. Node.mu guards it.
+type idleState struct {
+	lastTimeout time.Time
+	measuring   bool // a request is waiting for the longest time, to find out whether the node is slow or dead
+}
+
+// withIdleTimeout returns the context of one request. It ends after the node and the request have been silent for at least
+// least. The limit follows the node's response times. After a timeout those are unknown, so one request at a time gets the
+// longest limit, and the others still fail early.
+func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *silence.Activity) (_ context.Context, stop func()) {
+	limit, measures := n.takeIdleLimit(least)
+	ctx, stopTimer := silence.WithTimeout(ctx, limit, request, &n.activity)
+
+	return ctx, func() {
+		stopTimer()
+
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if measures {
+			n.idle.measuring = false
+		}
+		if silence.Is(context.Cause(ctx)) {
+			n.idle.lastTimeout = time.Now()
+		}
+	}
+}
+
+func (n *Node) takeIdleLimit(least time.Duration) (limit time.Duration, measures bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	longest := max(least, min(idleStretch*least, hangsAfter))
+
+	// One response does not end the doubt, because the node may be slow only for some requests.
+	inDoubt := n.idle.lastTimeout.After(n.all.lastDone) || time.Since(n.idle.lastTimeout) < slowMemory
+	if inDoubt && !n.idle.measuring && longest > least {
+		n.idle.measuring = true
+		return longest, true
+	}
+
+	expected := 2*n.all.latency + 4*n.all.variation
+	return min(max(expected, least), longest), false
+}
+
+// hasTimedOut reports whether a request has timed out since the node's last response.
+func (n *Node) hasTimedOut() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.idle.lastTimeout.After(n.all.lastDone)
+}
