@@ -187,6 +187,10 @@ func (n *Node) apiConfig(s *session) api.Config {
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
 		Warnings: func() []string { return n.publicWarnings(s) },
 		Role:     func() string { return n.role(s) },
+		Voters: func() api.Voters {
+			total, lost := s.cluster.LostVoters()
+			return api.Voters{Total: total, Lost: lost, Leaderless: s.cluster.Leaderless()}
+		},
 	}
 }
 

@@ -34,8 +34,24 @@ type indexPage struct {
 	Health    readiness.Report
 	Contact   string
 
+	Voters     Voters             // zero at a resolver
 	Checkpoint *state.Publication // nil at a resolver, and before a node's first checkpoint
 	Age        time.Duration      // of Checkpoint
+}
+
+// Voters is a node's view of the voters in its cluster.
+type Voters struct {
+	Total      int
+	Lost       []string // the names of those that it cannot reach
+	Leaderless bool     // it has had no leader for longer than an election takes
+}
+
+// Reached returns the number of voters that the node reaches, including itself.
+func (v Voters) Reached() int { return v.Total - len(v.Lost) }
+
+// WritesStopped reports whether the node has nobody to commit a write.
+func (v Voters) WritesStopped() bool {
+	return v.Total > 0 && (v.Leaderless || 2*v.Reached() <= v.Total)
 }
 
 // ExampleID returns a well-formed identifier that no record can have: its hash is all zeros.
@@ -62,6 +78,9 @@ func (s *Server) registerIndex(describe func(context.Context) indexPage) {
 // index describes a node.
 func (s statusHandlers) index(context.Context) indexPage {
 	page := indexPage{Checkpoint: s.state.Log().Published()}
+	if s.config.Voters != nil {
+		page.Voters = s.config.Voters()
+	}
 	if policy := s.state.Policy(); policy != nil {
 		page.Countries = []registry.Country{policy.Country}
 	}

@@ -422,6 +422,10 @@ paths:
           in: query
           description: Returns only organisations with this accreditation status.
           schema: {$ref: "#/components/schemas/OrganisationStatus"}
+        - name: order
+          in: query
+          description: Sorts the results by name. It cannot be combined with `domain` or `lei`.
+          schema: {type: string, enum: [name]}
         - name: after
           in: query
           description: The `next` value from the previous page. Keep the other parameters the same.

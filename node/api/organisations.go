@@ -16,7 +16,7 @@ import (
 func (s recordHandlers) organisations(c echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,
-		wire.ParamStatus, wire.ParamAfter, wire.ParamLimit)
+		wire.ParamStatus, wire.ParamOrder, wire.ParamAfter, wire.ParamLimit)
 	if err != nil {
 		return err
 	}
@@ -102,6 +102,10 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 		return want, invalid("status %.20q: expected pending, active, suspended or revoked", want.Status)
 	}
 
+	want.ByName = q.Has(wire.ParamOrder)
+	if want.ByName && (q.Get(wire.ParamOrder) != wire.ParamName || want.Domain != "" || want.LEI != "") {
+		return want, invalid("order %.20q: expected name, and neither a domain nor an LEI", q.Get(wire.ParamOrder))
+	}
 	if len(want.Name) > registry.MaxName {
 		return want, invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
 	}

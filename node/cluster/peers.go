@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
@@ -60,6 +62,25 @@ func (c *Cluster) PeerWarning() string {
 		names = append(names, string(member.ID))
 	}
 	return c.describeOutages(names, c.cfg.ReportWait)
+}
+
+// LostVoters returns the number of voters, and the names of those that have answered no call for Config.ReportWait.
+func (c *Cluster) LostVoters() (total int, lost []string) {
+	for _, member := range c.raft.Members().Servers {
+		if member.Suffrage != raft.Voter {
+			continue
+		}
+		total++
+		if lasted, err := c.others.Outage(string(member.ID)); err != nil && lasted >= c.cfg.ReportWait {
+			lost = append(lost, string(member.ID))
+		}
+	}
+	return total, lost
+}
+
+// Leaderless reports whether this node has known no leader for longer than an election normally takes, or since its start.
+func (c *Cluster) Leaderless() bool {
+	return c.raft.LeaderName() == "" && c.freshness.checkBounded() != nil
 }
 
 // SplitWarning is not empty while a recovered cluster and nodes that it left behind both run, and reach each other. Both sides

@@ -28,6 +28,7 @@ type OrganisationQuery struct {
 	Domain, LEI        string // exact
 	Status             registry.OrgStatus
 	IncludeDeactivated bool
+	ByName             bool   // sort by name, also without a Name
 	After              string // cursor: the result "next" of the previous call
 	Limit              int    // at most MaxOrganisations; 0 is DefaultOrganisations
 
@@ -43,7 +44,7 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.Level, name)[0] }, nil
 }
 
-// Organisations returns one page of the organisations that match q. They are sorted by name if q has a Name but
+// Organisations returns one page of the organisations that match q. They are sorted by name if q has a Name or ByName but
 // neither LEI nor Domain, and otherwise by the digests in their identifiers.
 //
 // next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although
@@ -109,7 +110,7 @@ func (q *OrganisationQuery) prefix() []byte {
 		return indexPrefix(indexLEI, q.LEI)
 	case q.Domain != "":
 		return indexPrefix(indexDomain, q.Domain)
-	case q.Name != "":
+	case q.Name != "" || q.ByName:
 		k := indexPrefix(indexName, q.fold(q.Name))
 		return k[:len(k)-1] // drop the terminating 0, so that longer names match too
 	}

@@ -111,6 +111,7 @@ const (
 	ParamName        = "name"
 	ParamDomain      = "domain"
 	ParamLEI         = "lei"
+	ParamOrder       = "order"
 	ParamStatus      = "status"
 )
 
@@ -193,6 +194,7 @@ type OrganisationQuery struct {
 	Domain string
 	LEI    string
 	Status registry.OrgStatus
+	ByName bool   // sort by name; not with Domain or LEI
 	After  string // OrganisationPage.Next of the previous page
 	Limit  int    // 0: DefaultPage
 }
@@ -207,6 +209,9 @@ func (q OrganisationQuery) Path() string {
 		if value != "" {
 			v.Set(name, value)
 		}
+	}
+	if q.ByName {
+		v.Set(ParamOrder, ParamName)
 	}
 	if q.Limit > 0 {
 		v.Set(ParamLimit, strconv.Itoa(q.Limit))

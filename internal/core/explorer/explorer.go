@@ -106,8 +106,10 @@ type visit struct {
 }
 
 // ask takes one question to a registry from the budgets.
-func (e visit) ask(registry.Country) error {
-	if now := time.Now(); e.each.Take(e.from, 1, now) > 0 || e.all.Take(limit.Source{}, 1, now) > 0 {
+func (e visit) ask(registry.Country) error { return e.spend(1) }
+
+func (e visit) spend(questions float64) error {
+	if now := time.Now(); e.each.Take(e.from, questions, now) > 0 || e.all.Take(limit.Source{}, questions, now) > 0 {
 		return errBusy
 	}
 	return nil

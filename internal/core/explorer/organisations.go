@@ -24,6 +24,10 @@ const (
 	perCountry   = 6 // in a search of all countries
 	proofsAtOnce = 4
 
+	// rowCost is the part of a question that the proof of one row takes from a visitor's budget. Rows are few and mostly cached,
+	// unlike the identifiers that a visitor can make up.
+	rowCost = 0.1
+
 	scanTime = 2 * time.Second // for a list at one node; the proofs need the rest of the deadline
 )
 
@@ -35,9 +39,16 @@ type listing struct {
 	country
 	Name, Next string
 	Proved     []*resolver.Result
+	Lapsed     []lapsedRow // exact matches that are not accredited
 	Unproved   int
 	Unfinished bool // the search has stopped before the page was full
 	Truncated  bool // the search by domain or LEI has stopped early
+}
+
+// lapsedRow is an organisation that has lost its accreditation.
+type lapsedRow struct {
+	*resolver.Result
+	Standing *orgStatus
 }
 
 // organisations shows the accredited organisations of one country.
@@ -59,7 +70,7 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 }
 
 // search shows the accredited organisations of all countries whose names begin with name, or that have it as their domain
-// or LEI. It names the countries that it could not search.
+// or LEI, and then the exact matches that have lost their accreditation. It names the countries that it could not search.
 func (e visit) search(ctx context.Context, name string) page {
 	// A search counts once for all registries. Otherwise a large federation would use up a budget in one search.
 	if e.ask("") != nil {
@@ -81,10 +92,13 @@ func (e visit) search(ctx context.Context, name string) page {
 	for i, l := range listings {
 		if errs[i] != nil {
 			content.Failed = append(content.Failed, l)
-		} else if len(l.Proved) > 0 || l.Unproved > 0 || l.Next != "" || l.Truncated {
+		} else if len(l.Proved)+len(l.Lapsed)+l.Unproved > 0 || l.Next != "" || l.Truncated {
 			content.Found = append(content.Found, l)
 		}
 	}
+
+	// The countries with accredited matches come first.
+	slices.SortStableFunc(content.Found, func(a, b listing) int { return cmp.Compare(min(len(b.Proved), 1), min(len(a.Proved), 1)) })
 
 	p := page{template: "search", Title: "Search results", Content: content}
 	switch err := errors.Join(errs...); {
@@ -104,24 +118,28 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 	l := listing{country: c, Name: q.Name}
 	q.Status = registry.OrgActive
 	var exact, listed wire.OrganisationPage
+	var lapsed []wire.Record
 	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
 		if q.After == "" {
 			exact, err = e.scanExact(ctx, node, q.Name)
 			if err != nil {
 				return err
 			}
+			lapsed, err = scanLapsed(ctx, node, q.Name)
+			if err != nil {
+				return err
+			}
 		}
-		listed, err = e.scan(ctx, node, q)
+		listed, err = e.scanByName(ctx, node, q)
 		return err
 	})
 	if err != nil {
 		return l, err
 	}
 
-	claimed := exact.Organisations
-	for _, o := range listed.Organisations {
-		isExact := slices.ContainsFunc(exact.Organisations, func(other wire.Record) bool { return other.ID == o.ID })
-		if !isExact {
+	var claimed []wire.Record
+	for _, o := range slices.Concat(exact.Organisations, listed.Organisations, lapsed) {
+		if !slices.ContainsFunc(claimed, func(other wire.Record) bool { return other.ID == o.ID }) {
 			claimed = append(claimed, o)
 		}
 	}
@@ -139,10 +157,15 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 		return l, errBusy
 	}
 
-	for _, r := range found {
-		if accredited(r) && r.ID.Country() == c.Code {
+	for i, r := range found {
+		switch {
+		case r == nil || r.Record == nil || r.ID.Country() != c.Code:
+			l.Unproved++
+		case accredited(r):
 			l.Proved = append(l.Proved, r)
-		} else {
+		case hasLapsed(claimed[i].Organisation) && hasLapsed(r.Organisation) && r.Head == claimed[i].Head:
+			l.Lapsed = append(l.Lapsed, lapsedRow{r, statusOf(r)})
+		default:
 			l.Unproved++
 		}
 	}
@@ -163,6 +186,17 @@ func (e visit) scanExact(ctx context.Context, node *client.Client, typed string)
 		found.Next = cmp.Or(found.Next, page.Next)
 	}
 	return found, nil
+}
+
+// scanByName is scan in the order of the names. The node of another country may be of a release that rejects that order.
+func (e visit) scanByName(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
+	sorted := q
+	sorted.ByName = q.Name == "" // a search for a name has that order anyway
+	page, err := e.scan(ctx, node, sorted)
+	if sorted.ByName && errors.Is(err, registry.Invalid) {
+		return e.scan(ctx, node, q)
+	}
+	return page, err
 }
 
 // scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.
@@ -191,13 +225,17 @@ func (e visit) scan(ctx context.Context, node *client.Client, q wire.Organisatio
 
 // prove asks the registry again if the resolver's cache differs from what a node has said.
 func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
-	q := resolver.Query{RecordOnly: true, Miss: e.ask}
+	q := resolver.Query{RecordOnly: true, Miss: func(registry.Country) error { return e.spend(rowCost) }}
 	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
-	if err == nil && (r.Head != said.Head || !accredited(r)) {
+	if err == nil && (r.Head != said.Head || !sameStanding(r.Organisation, said.Organisation)) {
 		q.Fresh = true
 		return e.config.Resolver.Find(ctx, string(said.ID), q)
 	}
 	return r, err
+}
+
+func sameStanding(a, b *wire.Standing) bool {
+	return a != nil && b != nil && a.Status == b.Status && a.Epoch == b.Epoch
 }
 
 func accredited(r *resolver.Result) bool {

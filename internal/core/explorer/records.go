@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -29,6 +30,9 @@ type recordPage struct {
 	History   *history               // nil if it cannot be proved now
 	Standing  *orgStatus             // nil unless the record is an organisation's
 
+	// Proof hides that of Result, which also reflects the proofs of the providers in other countries.
+	Proof resolver.Proof
+
 	DocumentURL, JWKSetURL string
 }
 
@@ -42,7 +46,7 @@ func (e *Explorer) unproved(ctx context.Context, c country) string {
 
 // find answers the search field, which takes an identifier, or an organisation's name, domain or LEI.
 func (e visit) find(ctx context.Context, typed, before string) page {
-	id, err := input.ID(typed)
+	id, err := input.ID(withoutURLParts(typed))
 	if err == nil {
 		return e.lookUp(ctx, id, before, false)
 	}
@@ -56,7 +60,18 @@ func (e visit) find(ctx context.Context, typed, before string) page {
 	return e.search(ctx, name)
 }
 
-var partOfID = regexp.MustCompile(`(?i)\b(did:|dcann:|bciq[a-z2-7]{4})`)
+// withoutURLParts returns the identifier in a key's ID, such as "did:dcann:…#sign-1", or in its percent-encoded form.
+func withoutURLParts(typed string) string {
+	if decoded, err := url.PathUnescape(typed); err == nil {
+		typed = decoded
+	}
+	if end := strings.IndexAny(typed, "#?"); end >= 0 {
+		return typed[:end]
+	}
+	return typed
+}
+
+var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4})`)
 
 // lookUp shows one record, or its absence, with what the proof says. before selects a page of its history. fresh
 // bypasses the resolver's cache.
@@ -92,15 +107,22 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	}
 
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
-	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Standing: statusOf(r)}
+	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Standing: statusOf(r), Proof: r.Proof}
+	if own, ok := r.Proofs[r.ID]; ok {
+		content.Proof = own
+	}
 	if r.Record != nil {
 		base := e.baseURL(ctx, home)
 		// A browser would download the default media type, instead of showing it.
 		content.DocumentURL = base + wire.PathIdentifiers + string(id) + "?accept=" + url.QueryEscape(wire.TypeDIDJSON)
 		content.JWKSetURL = base + wire.PathRecords + string(id) + wire.SuffixJWKS
 	}
-	if r.Head != "" && !r.Proof.Stale {
-		content.History, err = e.historyOf(ctx, r, home, before) // after an error, the page says that the history is missing
+	if r.Head != "" && !content.Proof.Stale {
+		// The wait for a provider's country may have used up the deadline.
+		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
+		defer cancel()
+
+		content.History, err = e.historyOf(historyCtx, r, home, before) // after an error, the page says that the history is missing
 		if errors.Is(err, errOutdated) && !fresh {
 			return e.lookUp(ctx, id, before, true)
 		}
@@ -146,6 +168,14 @@ func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[reg
 	}
 	return names
 }
+
+// Undoable reports whether the record's deactivation can still be undone.
+func (p recordPage) Undoable() bool {
+	return p.Status == registry.Deactivated && time.Now().Before(p.FinalAt.Millis().Time())
+}
+
+// StaleProvider reports whether a provider's endpoints come from an earlier proof, because its country is unreachable.
+func (p recordPage) StaleProvider(id registry.ID) bool { return p.Proofs[id].Stale }
 
 // Stolen reports whether the organisation has declared a listed key stolen.
 func (p recordPage) Stolen(k registry.Key) bool {

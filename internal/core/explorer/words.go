@@ -20,6 +20,7 @@ var Words = template.FuncMap{
 	"classes":  func(iris []string) string { return labels(iris, dpv.PersonalData) },
 	"purposes": func(iris []string) string { return labels(iris, dpv.Purpose) },
 	"bounds":   bounds,
+	"withheld": withheldReason,
 	"role": func(r registry.Role) string {
 		return cmp.Or(roleNames[r], string(r))
 	},
@@ -39,6 +40,26 @@ var keyUses = map[registry.Use]string{
 	registry.UseGrant: "signs grants and sign-ins",
 	registry.UseAuth:  "opens the holder's vaults",
 	registry.UseSign:  "signs for the organisation",
+}
+
+var withheldReasons = map[registry.Withheld]string{
+	registry.NotAccepted:         "The provider has not accepted this strand.",
+	registry.Withdrawn:           "The provider no longer stores this strand.",
+	registry.ProviderUnknown:     "The registry of COUNTRY does not know the provider.",
+	registry.ProviderPending:     "The provider is awaiting review.",
+	registry.ProviderSuspended:   "The provider is suspended.",
+	registry.ProviderRevoked:     "The provider's accreditation is revoked.",
+	registry.ProviderDeactivated: "The provider has closed its record.",
+	registry.ProviderForeign:     "This server can't verify providers in COUNTRY.",
+	registry.CountryUnreachable:  "We can't reach the registry of COUNTRY, the provider's country.",
+	registry.CountrySuspended:    "The registry of COUNTRY, the provider's country, is suspended.",
+	registry.CountryUnverifiable: "The registry of COUNTRY, the provider's country, is sending invalid proofs.",
+}
+
+// withheldReason says why a strand has no endpoint.
+func withheldReason(s wire.Strand) string {
+	reason := cmp.Or(withheldReasons[s.Withheld], string(s.Withheld))
+	return strings.ReplaceAll(reason, "COUNTRY", countryName(s.Provider.Country()))
 }
 
 func countryName(c registry.Country) string { return strings.ToUpper(string(c)) }

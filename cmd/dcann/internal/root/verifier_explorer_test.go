@@ -1,10 +1,13 @@
 package root
 
 import (
+	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,7 +40,7 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 
 		// Each query maps to texts that its page must have. A text after "!" must be absent.
 		for query, want := range map[string][]string{
-			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor",
+			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor", "The provider is awaiting review.",
 				"Operation 3: update", "strands changed", "!diary", "../1.0/identifiers/" + passport},
 			p.id: {">retired ", ">stolen<", "key sign-2 declared stolen", "!Latest operations"},
 			// The page of the history before operation 2.
@@ -105,6 +108,81 @@ func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
 		decide("active", "papers checked")
 		a.mustRun("org", "deactivate", "--key", a.file("org.pem"), "--yes", id)
 		expect("Status Closed Registry", banner, "Registry decision Accredited")
+	})
+}
+
+func TestExplorerFindsLapsedOrganisationsByExactMatch(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		a.setStatus(a.apply("Vault Two", "--domain", "two.example"), "active")
+		a.setStatus(a.apply("Vault", "--domain", "declined.example"), "declined")
+		a.apply("Vault", "--domain", "pending.example")
+		id := a.apply("Vault", "--domain", "one.example")
+		a.setStatus(id, "active")
+
+		a.setStatus(id, "suspended")
+		a.mustRun("prove", id)
+		a.explore("one.example", "Vault Suspended Not accredited in XZ", "!No results")
+
+		a.setStatus(id, "revoked")
+		a.mustRun("prove", id)
+		a.explore("vault", "Accredited in XZ Can request Age. Purpose: Marketing. Vault Revoked", "!declined.example", "!pending.example")
+		a.explore("vau", "Vault Two", "!Revoked")
+		a.explore("pending.example", "No results")
+
+		// A key's ID and an encoded identifier lead to the record.
+		a.explore(id+"#sign-1", "Status Revoked")
+		a.explore(url.QueryEscape(id), "Status Revoked")
+	})
+}
+
+func TestExplorerShowsChangesThatAreNotFinal(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		id := a.apply("Bank")
+		a.setStatus(id, "active")
+		a.update(id, "--name", "Bank", "--domain", "new.example", "--yes")
+		a.mustRun("prove", id)
+		a.explore("Bank", "Bank Awaiting review")
+
+		a.update(id, "--domain", a.domain, "--yes")
+		a.mustRun("prove", id)
+		a.explore(id, "Status Accredited", "identity changed back", "!is not active")
+
+		a.mustRun("key", "new", "--out", a.file("strong.pem"))
+		passport := a.mustRun("passport", "create", "--rotation", a.file("strong.pem"), "--rotation", a.file("org.pem"))
+		a.mustRun("passport", "deactivate", "--key", a.file("org.pem"), "--yes", passport)
+		a.mustRun("prove", passport)
+		a.explore(passport, "Its owner can undo this until")
+	})
+}
+
+// A visitor pages through the whole list without a pause.
+func TestExplorerListsOrganisationsByName(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		var want []string
+		var last string
+		for i := range 105 {
+			want = append(want, fmt.Sprintf("Firm %03d", i))
+			last = a.mustRun("org", "create", "--proof-wait", "0", "--rotation", a.file("org.pem"), "--name", want[i], "--role", "recipient")
+			a.mustRun("org", "status", "--proof-wait", "0", "--accreditation-key", a.key, "--status", "active", last)
+		}
+		a.mustRun("prove", last)
+
+		var got []string
+		for link := "organisations?country=xz"; link != ""; {
+			page := browse(t, a.registryProxy.URL+"/explorer/"+link, nil, http.StatusOK, "")
+			got = append(got, regexp.MustCompile(`Firm \d+`).FindAllString(page, -1)...)
+
+			link = ""
+			if more := regexp.MustCompile(`href="([^"]*)" rel="next"`).FindStringSubmatch(page); more != nil {
+				link = html.UnescapeString(more[1])
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the pages list %q, want all %d in order", got, len(want))
+		}
 	})
 }
 

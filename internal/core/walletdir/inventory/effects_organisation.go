@@ -61,7 +61,20 @@ func endpointText(at registry.Endpoint) string {
 	return strings.TrimSuffix(at.URL+" ("+at.Protocol+")", " ("+registry.ProtocolHTTP+")")
 }
 
-func (e *Effects) organisation(before, after *registry.Record) {
+// restoresIdentity reports whether op returns to the identity that is accredited.
+func (inv *Inventory) restoresIdentity(op registry.Content) bool {
+	last, _ := inv.History.Accreditation()
+	accredited, err := inv.History.RecordAt(last.Seq)
+	if err != nil || accredited == nil || last.Status != registry.OrgActive {
+		return false
+	}
+	return last.Seq < op.Seq && accredited.SameIdentity(op.Record)
+}
+
+const identityChanged = "identity changed: the organisation is not active until the new identity is accredited; meanwhile, " +
+	"grants to it are paused, and the strands in its vault show no endpoints"
+
+func (e *Effects) organisation(before, after *registry.Record, restoresIdentity bool) {
 	member := func(name string, of func(*registry.Record) string) {
 		switch was, is := of(before), of(after); {
 		case was == is:
@@ -77,9 +90,12 @@ func (e *Effects) organisation(before, after *registry.Record) {
 	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
 	member("domain", func(r *registry.Record) string { return r.Domain })
 	member("LEI", func(r *registry.Record) string { return r.LEI })
-	if before.Kind != "" && !before.SameIdentity(after) {
-		e.add(true, "identity changed: the organisation is not active until the new identity is accredited; meanwhile, "+
-			"grants to it are paused, and the strands in its vault show no endpoints")
+	switch {
+	case before.Kind == "" || before.SameIdentity(after):
+	case restoresIdentity:
+		e.add(false, "identity changed back to the accredited one")
+	default:
+		e.add(true, identityChanged)
 	}
 
 	member("endpoints", func(r *registry.Record) string {

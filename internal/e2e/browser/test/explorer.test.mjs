@@ -127,6 +127,11 @@ test("an organisation's page warns unless it is accredited, and shows names and 
   assert.equal(await page.locator('img, script').count(), 0)
   await checkScreen(page, 'explorer-revoked')
 
+  await page.getByLabel('Identifier').fill('tax.example')
+  await page.keyboard.press('Enter')
+  await page.getByText('Not accredited in XZ.').waitFor()
+  await checkScreen(page, 'explorer-search-revoked')
+
   // A search text can have any character. It must not reverse the sentence around it.
   const typed = '<i>\u202eknaB\u200f x'
   await page.goto(`${testbed.xz.url}/explorer/record?id=${encodeURIComponent(typed)}`)

@@ -156,6 +156,16 @@ test("a node's home page and API reference work offline and behind a path prefix
   await page.getByText(`curl '${base.replace("'", '%27')}v1/records/did:dcann:`).waitFor()
   assert.equal(await page.locator('[data-path]').first().getAttribute('data-path'), '/v1/records/{did}')
 
+  const lookupLine = await page.locator('.opblock').first().boundingBox()
+  assert.ok(lookupLine.y + lookupLine.height < page.viewportSize().height, 'the lookup must be on the first screen')
+
+  // The search covers paths and summaries.
+  await page.getByLabel('Search operations').fill('sign grants')
+  await page.locator('[data-path="/v1/operations"]').waitFor({ state: 'detached' })
+  assert.equal(await page.locator('[data-path]').getAttribute('data-path'), '/v1/records/{did}/jwks')
+  await page.getByLabel('Search operations').fill('')
+  await page.locator('[data-path="/v1/operations"]').waitFor()
+
   const statuses = await executeEveryGet(page)
   assert.ok('/v1/events' in statuses)
   assert.deepEqual(

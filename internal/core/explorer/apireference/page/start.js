@@ -3,9 +3,11 @@
 /**
  * @typedef {{name?: string, example?: unknown}} Parameter
  * @typedef {{content: Record<string, {schema: {format?: string}}>}} Body
+ * @typedef {{$ref?: string, description?: string}} Response
  * @typedef {object} Operation
  * @property {string[]} tags
  * @property {string} [description]
+ * @property {Record<string, Response>} responses
  * @property {Parameter[]} [parameters]
  * @property {Body} [requestBody]
  */
@@ -17,7 +19,7 @@
  * @property {{url: string}[]} servers
  * @property {{name: string}[]} tags
  * @property {Record<string, PathItem>} paths
- * @property {{responses: Record<string, Body>}} components
+ * @property {{responses: Record<string, Body & Response>}} components
  */
 
 const methods = ['get', 'post']
@@ -35,23 +37,41 @@ function withOwnAddress(description) {
 }
 
 /**
- * Leaves the introduction open, and folds each later section, so that the first operation is near the top of the page.
+ * Folds all but the introduction's example into one line, so that the first operation is on the first screen.
  * @param {string} description
  */
 function foldSections(description) {
   const [introduction, ...sections] = description.split(/^## /m)
+  const exampleEnd = introduction.lastIndexOf('```') + '```'.length
   const folded = sections.map((section) => {
     const [heading, ...lines] = section.split('\n')
     return `<details><summary>${heading}</summary>\n${lines.join('\n')}\n</details>\n\n`
   })
-  return introduction + folded.join('')
+  const guide = `${introduction.slice(exampleEnd)}\n${folded.join('')}`
+  const summary = '<summary>Concepts, errors and limits</summary>'
+  return `${introduction.slice(0, exampleEnd)}\n\n<details>${summary}\n${guide}</details>`
 }
 
 /**
- * Prepares an operation's description and request body for display.
+ * Keeps only the description of each response that is no success. Their headers and bodies are the same for all operations.
  * @param {Operation} operation
+ * @param {Specification} spec
  */
-function adaptOperation(operation) {
+function shortenErrors(operation, spec) {
+  for (const [status, response] of Object.entries(operation.responses)) {
+    if (status.startsWith('2')) continue
+    const shared = spec.components.responses[response.$ref?.split('/').at(-1) ?? '']
+    operation.responses[status] = { description: response.description ?? shared.description }
+  }
+}
+
+/**
+ * Prepares an operation's description, request body and responses for display.
+ * @param {Operation} operation
+ * @param {Specification} spec
+ */
+function adaptOperation(operation, spec) {
+  shortenErrors(operation, spec)
   if (operation.description) operation.description = withOwnAddress(operation.description)
 
   // A signed text is marked as binary for code generators, but Swagger UI hides the examples of a binary body.
@@ -105,7 +125,7 @@ function adapt(original) {
 
   for (const item of Object.values(spec.paths)) {
     for (const method of methods) {
-      if (item[method]) adaptOperation(item[method])
+      if (item[method]) adaptOperation(item[method], spec)
     }
   }
 
@@ -135,11 +155,44 @@ const adaptOnLoad = {
   },
 }
 
+/**
+ * @typedef {{get: (key: string) => any, getIn: (path: string[]) => any, update: (key: string, f: (value: any) => any) => Entry}} Entry
+ * @typedef {{size: number, map: (f: (entry: Entry) => Entry) => Entries, filter: (f: (entry: Entry) => boolean) => Entries}} Entries
+ */
+
+/**
+ * Returns the groups with their operations whose path or summary has the phrase. Swagger UI itself searches only the groups' names.
+ * @param {Entries} groups
+ * @param {string} phrase
+ */
+function opsFilter(groups, phrase) {
+  /** @param {Entry} entry */
+  const matches = (entry) => {
+    const text = `${entry.get('path')} ${entry.getIn(['operation', 'summary'])}`
+    return text.toLowerCase().includes(phrase.trim().toLowerCase())
+  }
+
+  return groups
+    .map((group) => group.update('operations', (/** @type {Entries} */ all) => all.filter(matches)))
+    .filter((group) => group.get('operations').size > 0)
+}
+
+/** Labels the search field, which Swagger UI calls a filter by tag. */
+function labelSearch() {
+  const field = document.querySelector('.operation-filter-input')
+  field?.setAttribute('placeholder', 'Search operations')
+  field?.setAttribute('aria-label', 'Search operations')
+}
+
 const startSwaggerUI = Reflect.get(window, 'SwaggerUIBundle')
 startSwaggerUI({
   dom_id: '#reference',
   url: `${base}openapi.yaml`,
-  plugins: [adaptOnLoad],
+  plugins: [adaptOnLoad, { fn: { opsFilter } }],
+  filter: true,
+  deepLinking: true,
+  onComplete: labelSearch,
+  defaultModelExpandDepth: 2, // shows the description of each field
   supportedSubmitMethods: ['get'],
   tryItOutEnabled: true,
   defaultModelsExpandDepth: 0,
