@@ -72,6 +72,7 @@ type Follower struct {
 	copyErr     atomic.Pointer[error]   // see CopyError
 	sourceErrs  atomic.Pointer[[]error] // see SourceErrors
 	missingKeys missingKeys
+	refusals    []atomic.Pointer[refusal] // the last 429 of each of Config.Sources
 
 	mu    sync.Mutex   // held together with the directory's lock, and never while fetching from a source
 	roots memorySource // from the pinned root to the newest trusted one; the directory may lack some
@@ -108,6 +109,7 @@ func NewFollower(c Config) (*Follower, error) {
 		unguarded:   c.Transport,
 		guarded:     c.GuardedTransport,
 		wake:        make(chan struct{}, 1),
+		refusals:    make([]atomic.Pointer[refusal], len(c.Sources)),
 		missingKeys: missingKeys{sem: make(chan struct{}, 1)},
 	}, nil
 }
@@ -164,10 +166,10 @@ func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 
 	errs := make([]error, len(f.config.Sources))
 	ended := make(chan error, len(f.config.Sources))
-	for i, location := range f.config.Sources {
+	for i := range f.config.Sources {
 		done := make(chan struct{})
 		go func() {
-			errs[i] = f.RefreshFrom(ctx, SourceAt(location, f.unguarded))
+			errs[i] = f.pollSource(ctx, i)
 			close(done)
 			ended <- errs[i]
 		}()
@@ -184,6 +186,25 @@ func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 		}
 	}
 	return errs
+}
+
+// refusal is a source's response with status 429.
+type refusal struct {
+	err error
+	at  time.Time
+}
+
+// pollSource refreshes from one configured source. While that source's rate limit needs a pause, it repeats the last error.
+func (f *Follower) pollSource(ctx context.Context, i int) error {
+	if last := f.refusals[i].Load(); last != nil && time.Since(last.at) < sourceRetryInterval {
+		return last.err
+	}
+
+	err := f.RefreshFrom(ctx, SourceAt(f.config.Sources[i], f.unguarded))
+	if cause.Of(err) == cause.Status(http.StatusTooManyRequests) {
+		f.refusals[i].Store(&refusal{err, time.Now()})
+	}
+	return err
 }
 
 // isFresh reports whether the timestamp of z has at least half of its validity left, which is when it has no warning.
@@ -315,13 +336,13 @@ func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 // DefaultRefresh is the usual interval between refreshes. A country's suspension can take that long to take effect.
 const DefaultRefresh = time.Minute
 
-// sourceRetryInterval is the longest interval between refreshes while a source is unusable, and also the shortest while one
-// reports a rate limit.
+// sourceRetryInterval is the longest interval between refreshes while a source is unusable, and also the pause for a source
+// that reports a rate limit.
 const sourceRetryInterval = 20 * time.Second
 
 // Run refreshes at the interval every until ctx is done, and calls report with each result. While there is no zone or a source
-// is unusable, and after a call of Hurry, it refreshes sooner, but at most every 5 s. While a source responds with status 429,
-// the interval is 20 s.
+// is unusable, and after a call of Hurry, it refreshes sooner, but at most every 5 s. A source that responds with status 429 is
+// left out for 20 s.
 func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -352,12 +373,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 
 // interval returns the time until the next refresh, given the usual one.
 func (f *Follower) interval(every time.Duration) time.Duration {
-	errs := f.SourceErrors()
-	isRateLimit := func(err error) bool { return cause.Of(err) == cause.Status(http.StatusTooManyRequests) }
-	switch {
-	case slices.ContainsFunc(errs, isRateLimit):
-		return sourceRetryInterval
-	case errors.Join(errs...) != nil:
+	if errors.Join(f.SourceErrors()...) != nil {
 		return min(every, sourceRetryInterval)
 	}
 	return every

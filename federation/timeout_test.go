@@ -43,7 +43,7 @@ func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 	})
 }
 
-func TestRunSlowsDownOnlyForRateLimit(t *testing.T) {
+func TestRunPausesOnlyTheRateLimitedSource(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for status, want := range map[int]int64{http.StatusTooManyRequests: 3, http.StatusBadGateway: 12} {
@@ -63,10 +63,32 @@ func TestRunSlowsDownOnlyForRateLimit(t *testing.T) {
 
 			ctx, cancel := context.WithTimeout(t.Context(), 59*time.Second)
 			defer cancel()
-			f.Run(ctx, 5*time.Second, func(error) {})
-			if got := requests.Load(); got != want {
-				t.Errorf("status %d: got %d requests in a minute, want %d", status, got, want)
+			refreshes := 0
+			f.Run(ctx, 5*time.Second, func(error) { refreshes++ })
+			if got := requests.Load(); got != want || refreshes != 12 {
+				t.Errorf("status %d: got %d requests and %d refreshes in a minute, want %d and 12", status, got, refreshes, want)
 			}
 		})
 	}
+}
+
+func TestRateLimitedSourceIsPausedWithoutAZone(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	synctest.Test(t, func(t *testing.T) {
+		var requests atomic.Int64
+		host := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			requests.Add(1)
+			w.WriteHeader(http.StatusTooManyRequests)
+		}))
+		f := rogue.Must(federation.NewFollower(federation.Config{Root: fx.root, Dir: federation.Dir(t.TempDir()), Sources: []string{host.URL}}))
+		f.SetTransport(memnet.Transport())
+
+		ctx, cancel := context.WithTimeout(t.Context(), 59*time.Second)
+		defer cancel()
+		f.Run(ctx, time.Minute, func(error) {})
+		if got := requests.Load(); got != 3 {
+			t.Errorf("got %d requests in a minute, want 3", got)
+		}
+	})
 }

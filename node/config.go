@@ -106,7 +106,7 @@ type Config struct {
 	LogHost string
 
 	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
-	// voters the same file, usually the one that you publish. Default: the root zone's list. /readyz warns if there is none.
+	// voters the same file, usually the one that you publish. The root zone's cosigners are asked too. /readyz warns if there is none.
 	//
 	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway.
 	// Writes never wait for witnesses.

@@ -104,6 +104,9 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 		return nil, err
 	}
 
+	log.Info("starting", "version", version)
+	n.lock.WarnIfKilled(log)
+
 	n.lastBackup = lastbackup.Open(config.Data)
 	n.lastChanges = lastbackup.OpenChanges(config.Data)
 	n.lookForOldData()

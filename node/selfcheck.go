@@ -99,6 +99,9 @@ func (n *Node) checkProof(s *session) error {
 		}
 	} else if !trust.Names(published.Origin) { // the file lists only witnesses, and no key of this log to verify with
 		return nil
+	} else if !trust.HasKey(published.Key) {
+		return fmt.Errorf("the file of the setting 'witnesses' lacks the key that signs this registry's log: "+
+			"add the line \"log %s\" to it and to the clients' copies, and restart this node", published.Key)
 	}
 
 	last := n.self.proof.Load()

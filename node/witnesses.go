@@ -20,8 +20,8 @@ import (
 
 // This file connects the node to its witnesses. The registry signs checkpoints, the heads of its transparency log. A
 // witness is an outside server that cosigns a checkpoint if it extends the earlier ones, so that the registry cannot show
-// different logs to different clients. The list of witnesses (a proof.Trust) comes from a file, or from the root zone,
-// which is the signed list of all registries.
+// different logs to different clients. The list of witnesses (a proof.Trust) comes from a file, from the root zone,
+// which is the signed list of all registries, or from both.
 
 // openSigners loads what the node needs to sign its log and get it cosigned: the checkpoint key, the list of
 // witnesses and the root zone. Each of them is optional.
@@ -51,12 +51,31 @@ func (n *Node) openSigners(ctx context.Context) error {
 	return err
 }
 
-// witnessesOf implements cluster.Config.Witnesses. The file of Config.Witnesses takes precedence over the root zone.
+// witnessesOf implements cluster.Config.Witnesses. The clients of the file in Config.Witnesses and those of the root zone each
+// require their own quorum, so a registry with both needs both.
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
-	if n.witnesses != nil {
+	inZone, toZone := n.zone.witnesses(country)
+	switch {
+	case n.witnesses == nil:
+		return inZone, toZone
+	case inZone == nil:
 		return n.witnesses, n.transport
 	}
-	return n.zone.witnesses(country)
+	return n.witnesses.WithWitnessesOf(inZone), witnessTransport{own: n.witnesses, toOwn: n.transport, toZone: toZone}
+}
+
+// witnessTransport lets only the operator's own witnesses bypass the root zone's transport, which refuses private addresses.
+type witnessTransport struct {
+	own           *proof.Trust
+	toOwn, toZone http.RoundTripper
+}
+
+func (t witnessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	isOwn := func(w proof.Witness) bool { return strings.HasPrefix(r.URL.String(), w.URL+"/") }
+	if slices.ContainsFunc(t.own.Witnesses(""), isOwn) {
+		return t.toOwn.RoundTrip(r)
+	}
+	return t.toZone.RoundTrip(r)
 }
 
 // readWitnesses reads the file of Config.Witnesses. The error's kind is Invalid.

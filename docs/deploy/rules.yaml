@@ -60,6 +60,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps failing to answer requests."
           runbook: runbook.md#requests-fail
+      - alert: DcannLookupsSlow
+        # A resolver waits for distant countries, and a proof may wait for the next checkpoint. So those get the longer limit.
+        expr: >-
+          sum by (job, instance) (rate(dcann_http_request_seconds_bucket{route=~"/v1/records/:did(/bundle)?|/1.0/identifiers/.+",le="2.5"}[5m]))
+          / sum by (job, instance) (rate(dcann_http_request_seconds_count{route=~"/v1/records/:did(/bundle)?|/1.0/identifiers/.+"}[5m])) < 0.75
+          or (
+            sum by (job, instance) (rate(dcann_http_request_seconds_bucket{route=~"/v1/records/:did|/1.0/identifiers/.+",le="0.5"}[5m]))
+            / sum by (job, instance) (rate(dcann_http_request_seconds_count{route=~"/v1/records/:did|/1.0/identifiers/.+"}[5m])) < 0.75
+            and on (job, instance) dcann_node_ready
+          )
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "More than a quarter of the lookups at {{ $labels.instance }} are slow."
+          runbook: runbook.md#lookups-are-slow
+      - alert: DcannClientsThrottled
+        # A bulk job that obeys Retry-After is refused about once a second, which is a small share of its requests.
+        expr: >-
+          sum by (job, instance) (rate(dcann_http_limited_total{limit="creations"}[10m])) > 0
+          or sum by (job, instance) (rate(dcann_http_limited_total{limit=~"requests|misses"}[10m]))
+          / sum by (job, instance) (rate(dcann_http_requests_total[10m])) > 0.1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing clients for their rate. A load balancer may be missing from trusted-proxies."
+          runbook: runbook.md#clients-are-throttled
       - alert: DcannConnectionsRefused
         expr: rate(dcann_http_connections_closed_total{which="new"}[5m]) > 0
         for: 10m
@@ -399,6 +425,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps refusing requests for the reason {{ $labels.reason }}."
           runbook: runbook.md#requests-fail
+      - alert: DcannRotationKeysChanged
+        expr: max by (job) (dcann_gate_rotation_keys_changed) == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The rotation keys of the provider of {{ $labels.job }} have changed. A theft can be undone for 72 hours at most."
+          runbook: runbook.md#a-providers-rotation-keys-have-changed
       - alert: DcannFilesDamaged
         expr: dcann_gate_damaged_files > 0
         labels: {severity: ticket}

@@ -156,7 +156,7 @@ func (f *frame) start(ctx context.Context, work *group) error {
 	if err := f.listenPrivately(ctx, work); err != nil {
 		return err
 	}
-	f.Log.Info("listening", "http", f.ready.HTTP, f.kind.Organisation, f.org.id)
+	f.Log.Info("listening", "http", f.ready.HTTP, f.kind.Organisation, f.org.id, "version", f.Session.Version)
 	f.manager.Send("READY=1\nSTATUS=answering at " + f.ready.HTTP)
 	work.Go(func() error {
 		f.manager.Live(ctx, func(context.Context) error { return f.parts.Alive() })
@@ -317,7 +317,7 @@ func (f *frame) announce() error {
 				line = append(line, fact[0], fact[1])
 			}
 		}
-		f.Log.Info("ready", line...)
+		f.Log.Info("ready", append(line, "version", f.Session.Version)...)
 	}
 
 	if f.announced {

@@ -220,10 +220,7 @@ func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 			s.log.Log(context.Background(), requestlog.UnansweredLevel(w), "not ready", args...)
 		}
 	default:
-		if dropped, admitted := requestlog.AdmitUnanswered(w); admitted {
-			args = append(args, "not_logged_before", dropped)
-			s.log.Log(context.Background(), unansweredLevel(w, err), "request not answered", args...)
-		}
+		requestlog.LogUnanswered(w, s.log, unansweredLevel(w, err), args...)
 	}
 }
 

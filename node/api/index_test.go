@@ -27,6 +27,30 @@ func TestHomePageReflectsNothingOfTheRequest(t *testing.T) {
 	})
 }
 
+func TestHomePageShowsLostVoters(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		for _, c := range []struct {
+			voters Voters
+			banner string
+		}{
+			{Voters{Total: 3}, ""},
+			{Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached."},
+			{Voters{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node."},
+			{Voters{Total: 3, Leaderless: true}, "Writes have stopped at this node."},
+		} {
+			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() Voters { return c.voters } }})
+			var banner []byte
+			if match := regexp.MustCompile(`role="note"><p><b>(.*)</b>`).FindSubmatch(f.get("/").body); match != nil {
+				banner = match[1]
+			}
+			if string(banner) != c.banner {
+				t.Errorf("%+v: got the banner %q, want %q", c.voters, banner, c.banner)
+			}
+		}
+	})
+}
+
 func TestHomePageExampleIsValidAndAbsent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

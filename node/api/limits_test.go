@@ -20,14 +20,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestUntrustedProxyIsLoggedOnce checks that all clients of a proxy on this machine count as one address until
+// TestUntrustedProxyIsLoggedOnce checks that all clients of a proxy count as one address until
 // trusted-proxies names the proxy. The log says so once.
 func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		const warning = "trusted_proxies=127.0.0.1/32"
 		for _, c := range []struct {
 			what, host, header string
+			from               string // default: 127.0.0.1
 			api                func(*Config)
 			warnings           int
 		}{
@@ -36,11 +36,16 @@ func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 			{what: "a proxy that names its clients", header: "X-Forwarded-For", warnings: 1},
 			{what: "a proxy that passes the host on", host: "registry.example", warnings: 1},
 			{what: "a trusted proxy", host: "registry.example", header: "X-Forwarded-For", api: trustLoopbackProxy},
+			{what: "a load balancer with a new address", from: "10.0.0.3", header: "X-Forwarded-For", api: trustLoopbackProxy, warnings: 1},
+			{what: "a client on the private network", from: "10.0.0.3", host: "registry.example"},
+			{what: "a stranger", from: "198.51.100.1", header: "X-Forwarded-For"},
 		} {
+			from := cmp.Or(c.from, "127.0.0.1")
+			warning := "trusted_proxies=" + from + "/32"
 			f := newFixture(t, fixtureOptions{api: c.api})
 			for range 2 {
 				r := httptest.NewRequest(http.MethodGet, wire.PathRegistry, nil)
-				r.RemoteAddr = "127.0.0.1:5"
+				r.RemoteAddr = from + ":5"
 				r.Host = cmp.Or(c.host, "localhost:7400")
 				if c.header != "" {
 					r.Header.Set(c.header, "192.0.2.1")

@@ -70,7 +70,7 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		lookUp(25, http.StatusServiceUnavailable)
 		cl.bounded = errors.New("a bug")
 		lookUp(25, http.StatusInternalServerError)
-		time.Sleep(time.Minute)
+		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
 		cl.bounded = registry.Errorf(registry.Unavailable, "the node is shutting down: ask another") // from the leader, and no warning
@@ -79,7 +79,7 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{
-			`level=WARN msg="request not answered"`: 21, `msg="request failed"`: 25, `cut off" not_logged_before=5`: 1,
+			`level=WARN msg="request not answered"`: 22, `msg="request failed"`: 25, `answered" not_logged_before=5`: 1,
 		} {
 			if got := strings.Count(f.log.String(), text); got != want {
 				t.Errorf("%d lines have %s, want %d", got, text, want)

@@ -300,6 +300,43 @@ func TestEveryNodeServesLeadersOverview(t *testing.T) {
 	})
 }
 
+// n1 has a report of n2 from its first term as the leader.
+func TestOverviewOmitsReportsOfEarlierTerms(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		first := f.makeLeader("n1")
+		testkit.Eventually(t, "a report of n2", func() bool { return first.Known().Nodes[1].Heard != nil })
+
+		f.makeLeader("n3")
+		f.server("n2").crash(vfs.CrashCloneCfg{})
+		again := f.makeLeader("n1")
+		if n2 := again.Known().Nodes[1]; n2.Heard != nil {
+			t.Errorf("got a report of n2 that is %d ms old, want none", *n2.Heard)
+		}
+	})
+}
+
+func TestLostVotersAndLeaderless(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		n1 := f.makeLeader("n1")
+		awaitLost := func(leaderless bool, names ...string) {
+			t.Helper()
+			testkit.Eventually(t, fmt.Sprint("lost: ", names), func() bool {
+				total, lost := n1.LostVoters()
+				slices.Sort(lost)
+				return total == 3 && slices.Equal(lost, names) && n1.Leaderless() == leaderless
+			})
+		}
+
+		awaitLost(false)
+		f.server("n3").crash(vfs.CrashCloneCfg{})
+		awaitLost(false, "n3")
+		f.server("n2").crash(vfs.CrashCloneCfg{})
+		awaitLost(true, "n2", "n3")
+	})
+}
+
 // The cluster version (level) is raised only when every member is known to support it. Any other member would stop at the
 // first command of the new level.
 func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {

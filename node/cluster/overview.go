@@ -5,6 +5,7 @@ package cluster
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -70,10 +71,9 @@ func (c *Cluster) localOverview() wire.Overview {
 		overview.Warnings = []string{warning}
 	}
 
+	// Reports are left over from each term in which this node has led.
 	reports := c.reports.All()
-	if !c.raft.IsLeader() {
-		reports = nil // they are left over from a term in which this node led
-	}
+	maps.DeleteFunc(reports, func(_ string, r report.Received) bool { return !c.raft.IsLeader() || r.LeaderTerm != overview.Term })
 
 	for _, member := range c.raft.Members().Servers {
 		node := c.describeMember(member, overview.Leader)

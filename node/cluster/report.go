@@ -143,7 +143,8 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	f.retention.Hear(from, r.KeepFrom)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
-	f.reports.Put(from, report.Received{Report: r, At: time.Now(), ClockAhead: clockAhead, Skew: now.Skew()})
+	f.reports.Put(from, report.Received{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
+		ClockAhead: clockAhead, Skew: now.Skew()})
 
 	term := f.leadership.Leading()
 	if term == nil {

@@ -96,12 +96,21 @@ func (m *Mesh) serveConn(l *link) {
 	l.Close()
 }
 
+// isHangUp reports whether a handshake has ended without a TLS alert. A peer that rejects a certificate sends one.
+func isHangUp(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || cause.Of(err) == cause.ConnectionReset
+}
+
 // handshake runs the TLS handshake, reads the first byte and answers it. Once the TLS handshake has succeeded, name is
 // set even if there is an error.
 func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, err error) {
 	err = conn.Handshake()
 	if cause.Of(err) == cause.Timeout {
 		return "", nil, fmt.Errorf("the peer did not finish the TLS handshake within %s: %w", m.config.HandshakeTimeout, err)
+	}
+	if isHangUp(err) {
+		return "", nil, fmt.Errorf("the peer closed the connection during the TLS handshake, as a TCP health check "+
+			"or a stopping node does: %w", err)
 	}
 	if err != nil {
 		return "", nil, fmt.Errorf("expected TLS 1.3 with a certificate signed by %s: %w", m.config.CA, err)

@@ -90,6 +90,10 @@ func (m *Mesh) clientHandshake(ctx context.Context, l *link, name string, k kind
 	if cause.Of(err) == cause.Timeout {
 		return nil, fmt.Errorf("the peer did not finish the TLS handshake in time: %w", err)
 	}
+	if isHangUp(err) {
+		return nil, fmt.Errorf("the peer closed the connection during the TLS handshake, as a stopping node "+
+			"or a proxy without a server does: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("the TLS handshake failed (expected TLS 1.3 with a certificate for %q signed by %s): %w",
 			name, m.config.CA, err)

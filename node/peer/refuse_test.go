@@ -38,6 +38,17 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 			log: "client didn't provide a certificate",
 		},
 		{
+			name: "TCP health check",
+			connect: func(t *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
+				conn, err := memnet.Dial(t.Context(), "tcp", addr)
+				if err == nil {
+					conn.Close()
+				}
+				return conn, err
+			},
+			log: "closed the connection during the TLS handshake",
+		},
+		{
 			name: "wrong CA",
 			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
 				c := ca.issueAt(t, "n2", newTestAuthority(t).authority, time.Now(), "n2")

@@ -90,10 +90,10 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 }
 
 // indexVerifiers gives each log the list of the keys whose signatures count for it.
-func (p *trustParser) indexVerifiers() {
-	for name, o := range p.logs {
+func (t *Trust) indexVerifiers() {
+	for name, o := range t.logs {
 		known := slices.Clone(o.logs)
-		for _, w := range p.Witnesses(name) {
+		for _, w := range t.Witnesses(name) {
 			known = append(known, w.verifier)
 		}
 		o.known = note.VerifierList(known...)
@@ -280,8 +280,8 @@ func (p *trustParser) group(name, need string, members []string) error {
 	return nil
 }
 
-func (p *trustParser) defined(name string) bool {
-	return p.groups[name].need > 0 || slices.ContainsFunc(p.witnesses, func(w Witness) bool { return w.Name == name })
+func (t *Trust) defined(name string) bool {
+	return t.groups[name].need > 0 || slices.ContainsFunc(t.witnesses, func(w Witness) bool { return w.Name == name })
 }
 
 func (p *trustParser) define(name string) error {

@@ -33,10 +33,30 @@ type Kept struct {
 	// Since has later operations that the registry has acknowledged or proved: the wallet's own with their
 	// act, and those of others with "". Without Proof, it is only left over, and says nothing.
 	Since map[registry.OpID]registry.Act
+
+	signed map[registry.OpID]bool // see NoteSigned
 }
 
 func (d Dir) since(id registry.ID) string {
 	return filepath.Join(string(d), "proofs", string(id.Create())+".since")
+}
+
+func (d Dir) signed(id registry.ID) string {
+	return filepath.Join(string(d), "proofs", string(id.Create())+".signed")
+}
+
+// NoteSigned notes an operation that this wallet has signed for somebody else to send. It is then no news if it appears, and no
+// loss if it never does. NoteSigned does nothing if the wallet keeps no proof of the record.
+func (d Dir) NoteSigned(op *registry.Operation) error {
+	path, _ := d.ProofFiles(op.ID)
+	if _, err := os.Stat(path); d == "" || err != nil {
+		return nil
+	}
+
+	if err := durable.MakeDir(d.signed(op.ID), 0o700); err != nil {
+		return err
+	}
+	return durable.Replace(filepath.Join(d.signed(op.ID), string(op.Name)), nil, 0o600)
 }
 
 // NoteMade notes an operation of this wallet that the registry has acknowledged. It does nothing if the
@@ -69,8 +89,13 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 // Kept returns what the wallet knows of a record. Call it before a bundle is fetched for Compare: another
 // process may write meanwhile. The error's kind is Invalid for a damaged proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
-	k := Kept{Since: make(map[registry.OpID]registry.Act)}
-	notes, _ := hostfs.ReadDir(d.since(id)) // mostly there is no such directory
+	k := Kept{Since: make(map[registry.OpID]registry.Act), signed: make(map[registry.OpID]bool)}
+	signed, _ := hostfs.ReadDir(d.signed(id)) // mostly there is no such directory
+	for _, note := range signed {
+		k.signed[registry.OpID(note.Name())] = true
+	}
+
+	notes, _ := hostfs.ReadDir(d.since(id))
 	for _, note := range notes {
 		op, wrong := registry.ParseOpID(note.Name())
 		if act, err := hostfs.ReadFile(filepath.Join(d.since(id), note.Name())); wrong == nil && err == nil {
@@ -198,14 +223,15 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 	return news, nil
 }
 
-// unknownIn returns the operations that stand in a history, and that the wallet has neither made nor kept. history may be nil.
+// unknownIn returns the operations that stand in a history, and that the wallet has not signed, made or kept. history may be nil.
 func (k Kept) unknownIn(history *registry.Replay) (unknown []registry.Accepted) {
 	known := make(map[string]bool)
 	for _, e := range k.Proof.Record.Entries {
 		known[e.JWS] = true
 	}
 	for _, o := range operationsOf(history) {
-		if !o.Undone && k.Since[o.Operation.Name] == "" && !known[o.Operation.Message().Compact()] {
+		own := k.Since[o.Operation.Name] != "" || k.signed[o.Operation.Name]
+		if !o.Undone && !own && !known[o.Operation.Message().Compact()] {
 			unknown = append(unknown, o)
 		}
 	}

@@ -57,8 +57,8 @@ func (w *Wallet) KeepKnown(t Proved) error {
 	return w.keep(t)
 }
 
-// changedElsewhere is the error for operations that this wallet has not sent. That is routine for an organisation: the
-// registry's operator sends its renames.
+// changedElsewhere is the error for operations that this wallet has not sent. That is routine for an organisation that
+// signs its renames on another machine.
 func (t Proved) changedElsewhere() error {
 	id := t.Bundle.Record.ID
 	err := registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet")

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -206,5 +207,33 @@ func TestGateLogsChangesOfItsProvider(t *testing.T) {
 		expectOnce(`level=INFO msg="gate URL changed" issuer=` + newURL)
 		s.vault.Accredit(registry.OrgSuspended, 1)
 		expectOnce(`level=INFO msg="provider status" provider=` + string(s.vault.ID) + " standing=suspended")
+	})
+}
+
+func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		expect := func(after time.Duration, want bool) {
+			t.Helper()
+			s.Pass(after)
+			s.Refresh()
+			time.Sleep(10 * time.Second) // virtual: the gate looks at its provider every 5 s
+			s.wantWarning(s.vault.Gate, "rotation keys have changed", want)
+		}
+
+		s.vault.Endpoints = endpointsAt(newURL)
+		s.vault.Update()
+		expect(time.Minute, false)
+
+		s.vault.Rotation = append(s.vault.Rotation, testkit.Key().Public().Multikey())
+		s.vault.Update()
+		expect(time.Minute, true)
+
+		// Neither a restart nor a later update hides the change.
+		s.vault.Endpoints = endpointsAt(newURL, oldURL)
+		s.vault.Update()
+		s.restart(func(*gate.Config) {})
+		expect(71*time.Hour, true)
+		expect(2*time.Hour, false)
 	})
 }

@@ -6,7 +6,8 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
-	"sync"
+	"sync/atomic"
+	"time"
 )
 
 // Clients tells which client has sent a request. The zero value trusts no proxy. It is safe for concurrent use.
@@ -17,7 +18,7 @@ type Clients struct {
 	// LoopbackToo applies the limits to programs on this machine, too.
 	LoopbackToo bool
 
-	warning sync.Once // see WarnOfProxy
+	lastWarning atomic.Pointer[time.Time] // see WarnOfProxy
 }
 
 // Source returns the source for which r is counted. Every request calls it, so it parses little in the usual
@@ -34,21 +35,36 @@ func (c *Clients) Source(r *http.Request) Source {
 	return from
 }
 
-// WarnOfProxy logs once that a proxy on this machine is not among the trusted proxies. All clients of that
-// proxy share the limits of one address.
+// warnEvery is how often WarnOfProxy repeats its warning.
+const warnEvery = time.Hour
+
+// sharedSpace is the range of RFC 6598, which clouds and container networks use like a private one.
+var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+// WarnOfProxy logs that a proxy on this machine or on a private network is not among the trusted proxies. All clients of that
+// proxy share the limits of one address. A public address gets no warning, because anybody can send the headers.
 func (c *Clients) WarnOfProxy(r *http.Request, log *slog.Logger) {
-	if !isLoopback(r.RemoteAddr) || !throughProxy(r) {
+	if !isForwarded(r) && (!isLoopback(r.RemoteAddr) || !throughProxy(r)) {
 		return
 	}
 	port, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || c.trusted(port.Addr()) {
+	if err != nil {
 		return
 	}
-	c.warning.Do(func() {
-		log.Warn("requests seem to come through a proxy on this machine, and all its clients share the limits of one address: "+
-			"add it to trusted-proxies, and have it set X-Forwarded-For",
-			"trusted_proxies", netip.PrefixFrom(port.Addr(), port.Addr().BitLen()).String())
-	})
+
+	addr := port.Addr().Unmap().WithZone("")
+	isPublic := addr.IsGlobalUnicast() && !addr.IsPrivate() && !sharedSpace.Contains(addr)
+	if isPublic || c.trusted(addr) {
+		return
+	}
+
+	last := c.lastWarning.Load()
+	due := last == nil || time.Since(*last) >= warnEvery
+	if due && c.lastWarning.CompareAndSwap(last, new(time.Now())) {
+		log.Warn("requests seem to come through a proxy that is not trusted, and all its clients share the limits of one address: "+
+			"if it is yours, add it to trusted-proxies, and have it set X-Forwarded-For",
+			"trusted_proxies", netip.PrefixFrom(addr, addr.BitLen()).String())
+	}
 }
 
 // Address returns the address for which a request is counted. local reports whether a program on this
@@ -117,8 +133,10 @@ func parseHop(s string) (netip.Addr, bool) {
 func forItself(r *http.Request) bool { return !FromPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.
-func throughProxy(r *http.Request) bool {
-	return !NamesLoopback(r.Host) || len(r.Header["X-Forwarded-For"]) > 0 || len(r.Header["Forwarded"]) > 0
+func throughProxy(r *http.Request) bool { return !NamesLoopback(r.Host) || isForwarded(r) }
+
+func isForwarded(r *http.Request) bool {
+	return len(r.Header["X-Forwarded-For"]) > 0 || len(r.Header["Forwarded"]) > 0
 }
 
 // FromPage reports whether a web page made the request, according to the headers that browsers send to

@@ -1,6 +1,8 @@
 package requestlog
 
 import (
+	"context"
+	"log/slog"
 	"sync"
 	"time"
 )
@@ -11,30 +13,51 @@ const (
 	linePeriod     = time.Minute
 )
 
-// lineLimit is the rate limit for one kind of line.
+// lineLimit is the rate limit for one kind of log line. The zero value is ready, and is safe for concurrent use.
 type lineLimit struct {
 	mu        sync.Mutex
-	periodEnd time.Duration
+	periodEnd time.Time
 	written   int // in this period
-	dropped   int // since the last line
+
+	dropped int        // since the last summary
+	level   slog.Level // the highest of the dropped lines
 }
 
-// admit reports whether a line may be written now, and how many were dropped before it.
-func (l *lineLimit) admit(now time.Duration) (dropped int, admitted bool) {
+// Log writes a line, unless the period has had too many. When such a period ends, one more line says how many were dropped.
+func (l *lineLimit) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
+	if l.admit(log, level, message) {
+		log.Log(context.Background(), level, message, fields...)
+	}
+}
+
+func (l *lineLimit) admit(log *slog.Logger, level slog.Level, message string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if now >= l.periodEnd {
-		l.periodEnd = now + linePeriod
+	if now := time.Now(); !now.Before(l.periodEnd) {
+		l.periodEnd = now.Add(linePeriod)
 		l.written = 0
 	}
-	if l.written == linesPerPeriod {
-		l.dropped++
-		return 0, false
+	if l.written < linesPerPeriod {
+		l.written++
+		return true
 	}
 
-	l.written++
-	dropped = l.dropped
+	if l.dropped == 0 {
+		l.level = level
+		time.AfterFunc(time.Until(l.periodEnd), func() { l.summarize(log, message) })
+	}
+	l.dropped++
+	l.level = max(l.level, level)
+	return false
+}
+
+func (l *lineLimit) summarize(log *slog.Logger, message string) {
+	l.mu.Lock()
+	dropped := l.dropped
+	level := l.level
 	l.dropped = 0
-	return dropped, true
+	l.mu.Unlock()
+
+	log.Log(context.Background(), level, message, "not_logged_before", dropped)
 }

@@ -23,14 +23,13 @@ func Claim(w http.ResponseWriter) string {
 	return ID(w)
 }
 
-// AdmitUnanswered applies the rate limit of Handler's own "request not answered" to a handler that writes that line itself. It
-// reports whether the line may be written, and how many were dropped before it.
-func AdmitUnanswered(w http.ResponseWriter) (dropped int, admitted bool) {
-	res := find(w)
-	if res == nil {
-		return 0, true
+// LogUnanswered writes the line "request not answered" with a handler's own fields, within the rate limit of Handler's line.
+func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
+	limit := new(lineLimit)
+	if res := find(w); res != nil {
+		limit = &res.handler.unavailableLines
 	}
-	return res.handler.unavailableLines.admit(res.handler.now())
+	limit.Log(log, level, "request not answered", fields...)
 }
 
 // SetPlanned takes a function that reports whether the server is out of service on purpose, as while it stops. A 503 is then routine.

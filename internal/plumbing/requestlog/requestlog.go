@@ -9,7 +9,6 @@ package requestlog
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -64,20 +63,12 @@ func (h *handler) report(res *response, status int) {
 	failed := status >= http.StatusInternalServerError && !res.claimed
 	switch {
 	case failed && status == http.StatusInternalServerError:
-		h.write(slog.LevelError, "request failed", res.fields(status, took))
+		h.log.Error("request failed", res.fields(status, took)...)
 	case failed && !res.isProbe() && res.request.Context().Err() == nil:
-		if dropped, admitted := h.unavailableLines.admit(h.now()); admitted {
-			h.write(UnansweredLevel(res), "request not answered", append(res.fields(status, took), "not_logged_before", dropped))
-		}
+		h.unavailableLines.Log(h.log, UnansweredLevel(res), "request not answered", res.fields(status, took)...)
 	case took >= slowAfter && !res.slowExpected:
-		if dropped, admitted := h.slowLines.admit(h.now()); admitted {
-			h.write(slog.LevelWarn, "slow request", append(res.fields(status, took), "not_logged_before", dropped))
-		}
+		h.slowLines.Log(h.log, slog.LevelWarn, "slow request", res.fields(status, took)...)
 	}
-}
-
-func (h *handler) write(level slog.Level, message string, fields []any) {
-	h.log.Log(context.Background(), level, message, fields...)
 }
 
 // isProbe reports whether a monitor asks for the server's readiness. Its 503 is an answer, and no failure.

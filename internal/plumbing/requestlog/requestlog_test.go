@@ -159,8 +159,8 @@ func TestLinesAreLimitedExceptForInternalErrors(t *testing.T) {
 				t.Errorf("status %d: got %d lines, want %d", status, got, want)
 			}
 
-			time.Sleep(linePeriod)
-			s.request("", nil)
+			time.Sleep(linePeriod) // no further request is needed
+			synctest.Wait()
 			if status != 500 && !strings.HasSuffix(s.log.String(), "not_logged_before=7\n") {
 				t.Errorf("status %d: the last line does not count 7 dropped ones:\n%s", status, &s.log)
 			}

@@ -21,7 +21,11 @@ import (
 type DirLock struct {
 	file     *flock.Flock
 	giveBack func() error
+	killed   bool // the last process has not released the lock
 }
+
+// running follows the process ID in the lock file, until the lock is released.
+const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
 // it, and Invalid if other users can change its content.
@@ -44,11 +48,25 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	}
 
 	giveBack := owner.Borrow(lock.Path())
-	if f, err := os.OpenFile(lock.Path(), owner.LockFlags|os.O_TRUNC, 0o600); err == nil { // only for the message above
-		_, _ = fmt.Fprintln(f, os.Getpid())
+	last, _ := os.ReadFile(lock.Path())
+	l := &DirLock{file: lock, giveBack: giveBack, killed: strings.HasSuffix(string(last), running+"\n")}
+	l.write(fmt.Sprint(os.Getpid(), running, "\n"))
+	return l, nil
+}
+
+// write replaces the content of the lock file. That serves only messages, so errors are ignored.
+func (l *DirLock) write(text string) {
+	if f, err := os.OpenFile(l.file.Path(), owner.LockFlags|os.O_TRUNC, 0o600); err == nil {
+		_, _ = f.WriteString(text)
 		_ = f.Close()
 	}
-	return &DirLock{lock, giveBack}, nil
+}
+
+// WarnIfKilled logs a warning if the last process in the directory has ended without releasing the lock.
+func (l *DirLock) WarnIfKilled(log *slog.Logger) {
+	if l.killed {
+		log.Warn("the last run did not stop cleanly: it crashed or was killed, as for lack of memory, or the machine went down")
+	}
 }
 
 // checkOwn makes sure that other users cannot replace files in the data directory. It removes their
@@ -124,8 +142,13 @@ func holder(lock string) string {
 	if err != nil || len(pid) == 0 || len(pid) > 20 {
 		return "another process"
 	}
-	return "process " + strings.TrimSpace(string(pid))
+	return "process " + strings.TrimSuffix(strings.TrimSpace(string(pid)), running)
 }
 
 // Release ends the reservation. Root first gives the files that it has made to the owner of the directory.
-func (l *DirLock) Release() error { return errors.Join(l.giveBack(), l.file.Close()) }
+func (l *DirLock) Release() error {
+	if l.file.Locked() {
+		l.write("")
+	}
+	return errors.Join(l.giveBack(), l.file.Close())
+}

@@ -38,6 +38,31 @@ func TestLockDirIsExclusive(t *testing.T) {
 	}
 }
 
+func TestOnlyAnUnreleasedLockIsReportedAsKilled(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	lock := func(wantWarning bool) *DirLock {
+		t.Helper()
+		l, err := LockDir(dir, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var log bytes.Buffer
+		l.WarnIfKilled(slog.New(slog.NewTextHandler(&log, nil)))
+		if (log.Len() > 0) != wantWarning {
+			t.Errorf("got the log %q, want a warning: %t", &log, wantWarning)
+		}
+		return l
+	}
+
+	os.WriteFile(dir+"/LOCK", []byte("123\n"), 0o600) // as earlier releases leave it
+	lock(false).Release()
+	lock(false).file.Close() // as the system does for a killed process
+	lock(true).Release()
+	lock(false).Release()
+}
+
 // TestLockDirRemovesWritePermissionOfOthers checks that a node takes the write permission for its data directory away
 // from other users. With umask 002, for example, the group has this permission.
 func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {

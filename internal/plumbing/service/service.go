@@ -81,6 +81,7 @@ func Open(c Config, log *slog.Logger) (s *Service, err error) {
 	if s.lock, err = LockDir(c.Data, log); err != nil {
 		return nil, err
 	}
+	s.lock.WarnIfKilled(log)
 
 	if c.TLSCert != "" {
 		s.cert, err = OpenCertificate(c.TLSCert, c.TLSKey)

@@ -100,8 +100,15 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 		a.expect(program.ExitOK, "signed for "+agreed, sign(agreed)...)
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", "--same-owner", a.file("update.txt"))
 
-		a.expect(program.ExitOK, `dcann org check --mine b\w+ `+id,
-			"org", "update", "--yes", "--proof-wait", "1m", "--key", a.file("org.pem"), "--use", "Marketing:Location", id)
+		// The wallet knows its own signature, and does not miss an update that nobody has submitted.
+		a.runLine("org check %s", id)
+		a.runLine("org update --yes --unsigned ./unsent.json --name Other %s", id)
+		a.runLine("sign --yes --key ./org.pem --out ./unsent.txt ./unsent.json")
+		a.runLine("org check %s", id)
+
+		// The strongest key has signed this, so the advice is not to undo it.
+		a.runLine("org update --yes --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
+		a.expect(program.ExitRefused, `(?s)cannot be undone.*If you did not sign that, ask the registry's operator`, "org", "check", id)
 	})
 }
 

@@ -141,11 +141,11 @@ func TestExplorerShowsChangesThatAreNotFinal(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Bank")
 		a.setStatus(id, "active")
-		a.update(id, "--name", "Bank", "--domain", "new.example", "--yes")
+		a.update(id, "--name", "Bank", "--domain", "new.example")
 		a.mustRun("prove", id)
 		a.explore("Bank", "Bank Awaiting review")
 
-		a.update(id, "--domain", a.domain, "--yes")
+		a.update(id, "--domain", a.domain)
 		a.mustRun("prove", id)
 		a.explore(id, "Status Accredited", "identity changed back", "!is not active")
 
@@ -166,7 +166,7 @@ func TestExplorerListsOrganisationsByName(t *testing.T) {
 		for i := range 105 {
 			want = append(want, fmt.Sprintf("Firm %03d", i))
 			last = a.mustRun("org", "create", "--proof-wait", "0", "--rotation", a.file("org.pem"), "--name", want[i], "--role", "recipient")
-			a.mustRun("org", "status", "--proof-wait", "0", "--accreditation-key", a.key, "--status", "active", last)
+			a.mustRun("org", "status", "--proof-wait", "0", "--yes", "--accreditation-key", a.key, "--status", "active", last)
 		}
 		a.mustRun("prove", last)
 

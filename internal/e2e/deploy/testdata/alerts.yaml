@@ -51,6 +51,25 @@ DcannRehearsalFails:
   quiet:
     - dcann_rehearsal_success 0 1 & dcann_rehearsal_timestamp_seconds -600000 -600000
 DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}
+DcannLookupsSlow:
+  at: 12
+  fires:
+    - 'dcann_http_request_seconds_bucket{route="/v1/records/:did/bundle",le="2.5"} 0+70x12 & dcann_http_request_seconds_count{route="/v1/records/:did/bundle"} 0+100x12'
+    - 'dcann_http_request_seconds_bucket{route="/v1/records/:did",le="0.5"} 0+70x12 & dcann_http_request_seconds_count{route="/v1/records/:did"} 0+100x12 & dcann_node_ready 1x12'
+  quiet:
+    - 'dcann_http_request_seconds_bucket{route="/v1/records/:did",le="0.5"} 0+80x12 & dcann_http_request_seconds_count{route="/v1/records/:did"} 0+100x12 & dcann_node_ready 1x12'
+    - 'dcann_http_request_seconds_bucket{route="/v1/records/:did",le="0.5"} 0+0x12 & dcann_http_request_seconds_count{route="/v1/records/:did"} 0+100x12' # a resolver
+    - 'dcann_http_request_seconds_bucket{route="/v1/records/:did/bundle",le="0.5"} 0+0x12 & dcann_http_request_seconds_count{route="/v1/records/:did/bundle"} 0+100x12 & dcann_node_ready 1x12'
+    - 'dcann_http_request_seconds_bucket{route="/v1/events",le="2.5"} 0+0x12 & dcann_http_request_seconds_count{route="/v1/events"} 0+100x12'
+DcannClientsThrottled:
+  at: 32
+  fires:
+    - 'dcann_http_limited_total{limit="creations"} 0+1x32'
+    - 'dcann_http_limited_total{limit="requests"} 0+200x32 & dcann_http_requests_total 0+1000x32'
+  quiet:
+    - 'dcann_http_limited_total{limit="creations"} 0+100x10 1000x22'
+    - 'dcann_http_limited_total{limit="requests"} 0+60x32 & dcann_http_requests_total 0+60000x32'
+DcannRotationKeysChanged: {at: 1, fires: [dcann_gate_rotation_keys_changed 0 1], quiet: [dcann_gate_rotation_keys_changed 1 0]}
 DcannRequestsFail:
   at: 12
   fires:

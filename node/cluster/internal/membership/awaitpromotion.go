@@ -47,6 +47,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 	wasMember := false
 	lastAsked := time.Now()     // when the leader was last asked about the member
 	lastUnblocked := time.Now() // when the leader last named no problem
+	var lastBlocker wire.Sickness
 	for ctx.Err() == nil {
 		members := c.Data.Members() // committed, unlike Raft.Members
 		if slices.Contains(begin.VotersAmong(members), name) {
@@ -63,6 +64,11 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 		if time.Since(lastAsked) >= report.Interval {
 			lastAsked = time.Now()
 			blocker := c.askForBlocker(ctx, name)
+			if ctx.Err() != nil {
+				break
+			}
+
+			lastBlocker = blocker
 			if blocker.Reason == "" {
 				lastUnblocked = time.Now()
 			} else if err := checkBlocker(name, blocker, time.Since(lastUnblocked)); err != nil {
@@ -81,6 +87,9 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 	if cause := context.Cause(ctx); silence.Is(cause) {
 		return calls.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again",
 			name, cause)
+	}
+	if lastBlocker.Reason != "" {
+		return blockedError(registry.Unavailable, name, lastBlocker)
 	}
 	return calls.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; "+
 		"see dcann cluster status --config FILE", name)
@@ -115,6 +124,10 @@ func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) erro
 	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
 		kind = registry.Conflict
 	}
+	return blockedError(kind, name, blocker)
+}
+
+func blockedError(kind registry.Kind, name string, blocker wire.Sickness) error {
 	return registry.Errorf(kind, "node %s gets no vote: %s. It stays a non-voting member, and is promoted once that is fixed",
 		name, blocker.Reason)
 }

@@ -57,6 +57,7 @@ type Report struct {
 type Received struct {
 	Report
 	At         time.Time     // when it arrived
+	LeaderTerm uint64        // the term in which it arrived
 	ClockAhead time.Duration // how far the sender's clock was ahead of the leader's
 	Skew       time.Duration // the leader's wall clock minus its monotonic clock, on arrival
 }

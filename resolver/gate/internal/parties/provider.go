@@ -28,6 +28,7 @@ type Provider struct {
 	self  atomic.Pointer[ProvedIdentity]
 
 	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
+	rotation   atomic.Pointer[rotationCheck]
 
 	watchedStanding registry.OrgStatus // only for Watch: the status that it has last seen; empty at first
 }
@@ -98,11 +99,14 @@ func (pv *Provider) Watch(ctx context.Context) {
 	_, _ = pv.Record(ctx)
 
 	p := pv.LastRecord()
-	if p == nil || p.Standing == pv.watchedStanding {
+	if p == nil {
 		return
 	}
-	pv.watchedStanding = p.Standing
-	pv.Log.Info("provider status", "provider", pv.ID, "standing", string(p.Standing))
+	if p.Standing != pv.watchedStanding {
+		pv.watchedStanding = p.Standing
+		pv.Log.Info("provider status", "provider", pv.ID, "standing", string(p.Standing))
+	}
+	pv.checkRotationKeys(ctx, p)
 }
 
 // RequireActive returns an error unless the provider is proved to be active now.

@@ -81,6 +81,11 @@ func newMonitor(env *server.Env) *monitor {
 	return m
 }
 
+func rotationGauge(g *gate.Gate) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_gate_rotation_keys_changed",
+		Help: "1 for 72 hours after a change of the provider's rotation keys."}, func() float64 { return server.OneIf(g.RotationKeysChanged()) })
+}
+
 // count implements gate.Config.OnAnswer.
 func (m *monitor) count(route string, status int, reason grant.Reason, took time.Duration) {
 	m.requests.WithLabelValues(route, strconv.Itoa(status), string(reason)).Inc()

@@ -5,6 +5,7 @@ package orgcmd
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -75,6 +76,16 @@ func probe(ctx context.Context, s *program.Session, endpoint string) error {
 	if err != nil {
 		return err
 	}
+
+	// --ca replaces the system's authorities for the registry's sake, but a gate usually has a public certificate.
+	err = probeWith(ctx, config, endpoint)
+	if s.CA != "" && cause.Of(err) == cause.CertificateUntrusted {
+		return probeWith(ctx, new(tls.Config), endpoint)
+	}
+	return err
+}
+
+func probeWith(ctx context.Context, config *tls.Config, endpoint string) error {
 	transport := outbound.New(config)
 	transport.DisableKeepAlives = true
 

@@ -162,6 +162,10 @@ func writeSigned(s *program.Session, op *registry.Operation, u inventory.Unsigne
 		}
 	}
 
+	if err := s.Wallet.NoteSigned(op); err != nil {
+		s.Say("WARNING: this wallet will report the change as somebody else's, because it cannot note it: %v", err)
+	}
+
 	if signing.ChangesIdentity(u.Inventory.History, op.Content) {
 		sayHandIn(s, op, from, until, out)
 	} else {

@@ -35,7 +35,8 @@ func NewAuditCommand(s *program.Session) *cobra.Command {
 		Use:   "audit --data DIR [URL]",
 		Short: "audit a registry by replaying its log",
 		Long: `Audits the log at URL continuously, resuming where it last stopped. The log must be in the trust
-file (--trust). URL can be a comma-separated list of nodes. Progress is reported once a minute.
+file (--trust), which is read again when it changes. URL can be a comma-separated list of nodes.
+Progress is reported once a minute.
 
 The auditor recomputes the log and the map from the leaves. It checks that every seal matches that
 map, and that sequence numbers increase by one. Time must never go backwards, and must be within 5
@@ -96,7 +97,7 @@ func (r *auditorRole) Check(s *server.Settings) error {
 
 func (r *auditorRole) Load(s *server.Settings) (err error) {
 	if r.urls != "" {
-		r.trust, err = readTrust(s.Session, proof.ParseTrust)
+		err = r.loadTrust(s.Session, proof.ParseTrust)
 	} else if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
 		err = errWhatToAudit
 	}
@@ -126,10 +127,18 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	r.readiness.watch("", a.auditor.Progress)
 
 	parts := new(server.Parts)
+	var w *witness.Witness
 	if r.cosigner != nil {
-		if _, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {
+		if w, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {
 			return nil, err
 		}
+	}
+	a.useTrust = func(trust *proof.Trust) error {
+		a.auditor.SetRegistry(trust, nodes)
+		if w == nil {
+			return nil
+		}
+		return w.SetTrust(trust)
 	}
 	parts.Run = a.run
 	parts.Close = a.auditor.Close
@@ -147,6 +156,8 @@ type auditing struct {
 	once    bool
 	auditor *auditor.Auditor
 	trouble atomic.Pointer[string] // of the last try; nil if it went well
+
+	useTrust func(*proof.Trust) error // takes the new content of the trust file; nil under a root zone
 
 	// Only follow uses these.
 	compared string       // origin of the last log that was compared with the one before it
@@ -184,6 +195,9 @@ func (a *auditing) run(ctx context.Context) error {
 	reporting, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { a.reportRegularly(reporting) })
+	if a.useTrust != nil {
+		work.Go(func() { a.followTrust(reporting, a.useTrust) })
+	}
 	err := a.follow(ctx)
 	end()
 	work.Wait()

@@ -1,11 +1,13 @@
 package watchercmd
 
 import (
+	"sync/atomic"
+
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/core/audit/auditstore"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/server/process"
@@ -22,6 +24,9 @@ type cosigning struct {
 	cosigner *witness.Cosigner
 	trust    *proof.Trust
 	zone     federation.Config
+
+	file    *pemfile.Watched[*proof.Trust] // nil under a root zone
+	refused atomic.Pointer[error]          // why the file's new content is not in use
 
 	*server.Env // set by Open
 	readiness   readiness
@@ -53,19 +58,6 @@ func (p *cosigning) loadZone(s *server.Settings) (err error) {
 	return err
 }
 
-// readTrust reads the file of --trust, or else the wallet's.
-func readTrust(a *program.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
-	text, path, err := cli.TrustText(a)
-	if err != nil {
-		return nil, err
-	}
-	trust, err := parse(text)
-	if err != nil {
-		return nil, program.Usagef("%s: %w", path, err)
-	}
-	return trust, nil
-}
-
 // open opens the witness. c needs only Trust, Approve and Untrusted.
 func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
 	c.Data = p.Service.Data
@@ -78,5 +70,5 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 	}
 	p.readiness.setLogs(c.Trust)
 	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.readiness.collect))
-	return w, &server.Parts{Public: w.Handler(), Ready: p.ready, Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
+	return w, &server.Parts{Public: w.Handler(), Ready: p.readyWithTrust, Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
 }

@@ -3,23 +3,17 @@
 package watchercmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -28,17 +22,13 @@ import (
 var Witness = server.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
 	Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(witnessRole) }}
 
-type witnessRole struct {
-	cosigning
-	file    *pemfile.Watched[*proof.Trust] // nil under a root zone
-	refused atomic.Pointer[error]          // why the file's new content is not in use
-}
+type witnessRole struct{ cosigning }
 
 func (r *witnessRole) Check(s *server.Settings) error { return s.Require("key", "name") }
 
 func (r *witnessRole) Load(s *server.Settings) (err error) {
 	if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
-		err = r.loadTrust(s.Session)
+		err = r.loadTrust(s.Session, proof.ParseLogs)
 	}
 	if err != nil {
 		return err
@@ -56,45 +46,8 @@ func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	if err != nil {
 		return nil, err
 	}
-	parts.Run = server.Runs(func(ctx context.Context) { process.Every(ctx, time.Second, func() { r.reload(w) }) })
-	parts.Ready = func() ([]string, error) {
-		warnings, notReady := r.ready()
-		if refused := r.refused.Load(); refused != nil {
-			warnings = append(warnings, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(*refused))
-		}
-		return append(warnings, r.file.Warnings("trust")...), notReady
-	}
+	parts.Run = server.Runs(func(ctx context.Context) { r.followTrust(ctx, w.SetTrust) })
 	return parts, nil
-}
-
-func (r *witnessRole) loadTrust(a *program.Session) (err error) {
-	path := cmp.Or(a.TrustFile, a.Wallet.TrustFile())
-	r.file, err = pemfile.Watch(path, func() (*proof.Trust, error) { return readTrust(a, proof.ParseLogs) })
-	if err == nil {
-		r.trust = r.file.Value()
-	}
-	return err
-}
-
-// reload makes w cosign the logs of the trust file, if that has changed.
-func (r *witnessRole) reload(w *witness.Witness) {
-	trust := r.file.Value()
-	if trust == r.trust {
-		return
-	}
-
-	if err := w.SetTrust(trust); err != nil {
-		before := r.refused.Swap(&err)
-		if before == nil {
-			r.Log.Error("the logs of the new trust file cannot be cosigned", "error", err)
-		}
-		return
-	}
-
-	r.trust = trust
-	r.refused.Store(nil)
-	r.readiness.setLogs(trust)
-	r.Log.Info("cosigning the logs of the new trust file", "logs", len(trust.Logs()))
 }
 
 // NewWitnessCommand returns dcann witness.

@@ -1,0 +1,55 @@
+package proof
+
+import (
+	"crypto/sha256"
+	"maps"
+	"slices"
+)
+
+// WithWitnessesOf returns a Trust with the logs of t, whose quorum needs both that of t and that of other. A witness whose key
+// is in both keeps its name and URL from t.
+func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
+	both := *t
+	both.witnesses = slices.Clone(t.witnesses)
+	both.groups = maps.Clone(t.groups)
+	both.sum = sha256.Sum256(slices.Concat(t.sum[:], other.sum[:]))
+
+	// A name in a file has no space, so these names are free.
+	renamed := map[string]string{none: none}
+	for name := range other.groups {
+		renamed[name] = name + " (2)"
+	}
+	for _, w := range other.witnesses {
+		renamed[w.Name] = both.addWitness(w)
+	}
+
+	for name, g := range other.groups {
+		members := make([]string, len(g.members))
+		for i, member := range g.members {
+			members[i] = renamed[member]
+		}
+		both.groups[renamed[name]] = group{g.need, members}
+	}
+	both.quorum = "both quorums"
+	both.groups[both.quorum] = group{2, []string{t.quorum, renamed[other.quorum]}}
+
+	both.logs = map[string]*origin{}
+	for name, o := range t.logs {
+		both.logs[name] = new(*o)
+	}
+	both.indexVerifiers()
+	return &both
+}
+
+// addWitness adds a witness unless t has its key. It returns the witness's name in t.
+func (t *Trust) addWitness(w Witness) string {
+	if i := slices.IndexFunc(t.witnesses, func(known Witness) bool { return known.Key == w.Key }); i >= 0 {
+		return t.witnesses[i].Name
+	}
+
+	if t.defined(w.Name) {
+		w.Name += " (2)"
+	}
+	t.witnesses = append(t.witnesses, w)
+	return w.Name
+}
