@@ -112,20 +112,11 @@ func List(ctx context.Context, c *client.Client, progress func(count int)) (all 
 		}
 
 		for _, shown := range page.Organisations {
-			var r struct { // without the keys, which take longest to decode
-				Name         string             `json:"name"`
-				LEI          string             `json:"lei"`
-				Jurisdiction registry.Country   `json:"jurisdiction"`
-				Roles        []registry.Role    `json:"roles"`
-				Domain       string             `json:"domain"`
-				Uses         []registry.Purpose `json:"uses"`
+			e, err := listedEntry(shown)
+			if err != nil {
+				return nil, err
 			}
-			if err := wire.Decode(shown.Record, &r); err != nil || shown.Organisation == nil {
-				return nil, registry.Errorf(registry.Unverifiable, "the registry lists %s as an organisation, "+
-					"but sent no organisation record for it", shown.ID)
-			}
-			all = append(all, newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
-				Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}))
+			all = append(all, e)
 		}
 
 		if progress != nil {
@@ -135,6 +126,38 @@ func List(ctx context.Context, c *client.Client, progress func(count int)) (all 
 
 	slices.SortFunc(all, OldestFirst)
 	return all, nil
+}
+
+// Reread returns the entries of some organisations as List would now. It leaves out those that are closed or unknown.
+func Reread(ctx context.Context, c *client.Client, ids []registry.ID) (all []*Entry, _ error) {
+	err := c.Resolve(ctx, ids, func(line wire.ResolveLine) error {
+		if line.Record == nil || line.Record.Status != registry.Active {
+			return nil
+		}
+		e, err := listedEntry(*line.Record)
+		if err == nil {
+			all = append(all, e)
+		}
+		return err
+	})
+	return all, err
+}
+
+func listedEntry(shown wire.Record) (*Entry, error) {
+	var r struct { // without the keys, which take longest to decode
+		Name         string             `json:"name"`
+		LEI          string             `json:"lei"`
+		Jurisdiction registry.Country   `json:"jurisdiction"`
+		Roles        []registry.Role    `json:"roles"`
+		Domain       string             `json:"domain"`
+		Uses         []registry.Purpose `json:"uses"`
+	}
+	if err := wire.Decode(shown.Record, &r); err != nil || shown.Organisation == nil {
+		return nil, registry.Errorf(registry.Unverifiable, "the registry lists %s as an organisation, "+
+			"but sent no organisation record for it", shown.ID)
+	}
+	return newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
+		Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}), nil
 }
 
 // OldestFirst is the order of List.

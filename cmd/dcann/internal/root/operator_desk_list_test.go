@@ -16,7 +16,8 @@ type slowList struct {
 	url       string
 	scans     atomic.Int32 // requests for the first page
 	pageDelay atomic.Int64 // a time.Duration
-	broken    atomic.Bool
+	broken    atomic.Bool  // the list fails
+	down      atomic.Bool  // all requests fail
 }
 
 func newSlowList(t *testing.T, registry string) *slowList {
@@ -28,11 +29,11 @@ func newSlowList(t *testing.T, registry string) *slowList {
 
 	l := new(slowList)
 	server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/v1/organisations" {
+		if r.URL.Path != "/v1/organisations" && !l.down.Load() {
 			backend.ServeHTTP(w, r)
 			return
 		}
-		if l.broken.Load() {
+		if l.broken.Load() || l.down.Load() {
 			http.Error(w, "bad gateway", http.StatusBadGateway)
 			return
 		}

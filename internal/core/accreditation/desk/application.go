@@ -1,8 +1,10 @@
 package desk
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/mail"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/core/accreditation"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
 )
 
 // maxNote is the length of the longest note, in characters.
@@ -32,8 +35,19 @@ const (
 	newOwner  = "new"
 )
 
-// Read names the application as it is shown. The form sends it back.
-func (v view) Read() string { return digest(v.Head, v.Standing) }
+// Read names the application and the decisions on it as they are shown. The form sends it back.
+func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Standing), "n", len(v.Notes)) }
+
+// staleness says what has changed since a form with this value of Read was shown. It is empty if nothing has.
+func (v view) staleness(read string) string {
+	switch {
+	case !strings.HasPrefix(read, digest(v.Head, v.Standing)):
+		return "The application has changed since you opened it. Review it again."
+	case read != v.Read():
+		return "Another decision was saved since you opened this application, perhaps in another tab. Review the notes below."
+	}
+	return ""
+}
 
 // Warned names the warnings that are shown, so that the clerk's tick covers no later one.
 func (v view) Warned() string { return digest(v.Warnings()) }
@@ -42,15 +56,15 @@ func digest(values ...any) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...)))
 }
 
-// Mail returns a link that drafts the clerk's note as an e-mail to the contact. It is empty without such an address.
+// Mail returns a link that drafts an e-mail to the contact. It is empty without such an address.
 func (v view) Mail() string {
 	to, err := mail.ParseAddress(v.Check.Contact)
 	if err != nil {
 		return ""
 	}
 	escape := func(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
-	return fmt.Sprintf("mailto:%s?subject=%s&body=%s", strings.ReplaceAll(escape(to.Address), "%40", "@"),
-		escape("Your application for accreditation: "+v.Name), escape(v.Decided().Note))
+	return fmt.Sprintf("mailto:%s?subject=%s", strings.ReplaceAll(escape(to.Address), "%40", "@"),
+		escape("Your application for accreditation: "+v.Name))
 }
 
 // read fetches an application as it is now.
@@ -80,27 +94,54 @@ func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view,
 
 func (d *Desk) application(w http.ResponseWriter, r *http.Request) error {
 	v, err := d.read(r.Context(), r.FormValue("id"), r.URL.Query().Has("check"))
+	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
+		return d.showEnded(w, r.FormValue("id"), err)
+	}
 	if err != nil {
 		return err
 	}
 	return show(w, http.StatusOK, "application", v.Name, v)
 }
 
-// decide saves a decision. If it cannot, it shows the application again, with the note that she has typed.
+// showEnded shows a revoked or closed organisation with its notes. why says which it is.
+func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
+	id, _ := input.ID(typed) // read has checked it
+	r := &row{Entry: accreditation.Entry{ID: id}}
+	if err := d.notes.fill(r); err != nil {
+		return err
+	}
+
+	r.Entry = lastEntry(d.cache.latest(), id, r.Notes)
+	return show(w, http.StatusOK, "ended", cmp.Or(r.Name, "Organisation"), map[string]any{"Row": r, "Why": why.Error()})
+}
+
+// showUnsaved shows a form that could not be handled, so that the clerk can send it again.
+func showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
+	status, title := describe(why)
+	return show(w, status, "unsaved", title, map[string]any{"ID": r.FormValue("id"), "Form": r.PostForm, "Why": why.Error()})
+}
+
+// decide saves a decision, or only checks the domain again. Any page that it shows has the typed note.
 func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return err
 	}
 	text := strings.TrimSpace(strings.ReplaceAll(r.FormValue("note"), "\r\n", "\n"))
-	v, err := d.read(r.Context(), r.FormValue("id"), false)
+	onlyCheck := r.PostForm.Has("check")
+	v, err := d.read(r.Context(), r.FormValue("id"), onlyCheck)
 	if err != nil {
-		return fmt.Errorf("your decision is not saved: %w. Your note was: %s", err, text)
+		return showUnsaved(w, r, err)
 	}
 
 	verdict := accreditation.Verdict(r.FormValue("verdict"))
 	v.Typed = text
 	v.Owner = r.FormValue("owner")
-	v.Problem = v.refuse(verdict, r.PostForm)
+	if onlyCheck {
+		v.Problem = v.staleness(r.FormValue("read"))
+		return show(w, http.StatusOK, "application", v.Name, v)
+	}
+
+	v.Problem = cmp.Or(v.staleness(r.FormValue("read")), v.refuse(verdict, r.PostForm))
 	if v.Problem != "" {
 		return show(w, http.StatusConflict, "application", v.Name, v)
 	}
@@ -111,8 +152,9 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	}
 	n := note{Decision: v.Asked.Decide(verdict, epoch, v.Warnings()), Head: v.Head, At: d.now(), Uses: v.Uses}
 	n.Note = text
-	if err := d.notes.add(v.ID, n); err != nil {
-		return fmt.Errorf("your decision is not saved: %w. Your note was: %s", err, text)
+	n.Contact = v.Check.Contact
+	if err := d.notes.add(v.ID, n, len(v.Notes)); err != nil {
+		return showUnsaved(w, r, err)
 	}
 
 	w.Header().Set("Location", "./?saved="+string(v.ID))
@@ -125,8 +167,6 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	approved := verdict == accreditation.Approved
 	deceptive := accreditation.CheckName(v.Name)
 	switch {
-	case form.Get("read") != v.Read():
-		return "The application has changed since you opened it. Review it again."
 	case v.Waits == "" && (!approved || v.Unapproved() == nil):
 		return "This organisation has nothing awaiting a decision."
 	case verdict != "" && !verdict.Known():

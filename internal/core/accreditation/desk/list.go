@@ -1,7 +1,7 @@
 package desk
 
 import (
-	"fmt"
+	"context"
 	"net/http"
 	"slices"
 	"strconv"
@@ -44,7 +44,11 @@ func (r *row) Unapproved() *note {
 		case n.Standing.Since > r.Standing.Since: // the note is newer than the registry's list
 		case n.Verdict == accreditation.Approved || r.Standing.Status != registry.OrgActive:
 			return nil
-		case n.Standing.Status != registry.OrgActive || slices.ContainsFunc(n.Uses, accredited):
+		case n.Standing.Status == registry.OrgActive:
+			if slices.ContainsFunc(n.Uses, accredited) {
+				return &n
+			}
+		case accreditation.IsApplicant(n.Standing) || n.aboutIdentityOf(&r.Entry): // otherwise it has reverted its change
 			return &n
 		}
 	}
@@ -94,13 +98,43 @@ type tab struct {
 	Current bool
 }
 
-// list shows the rows with one verdict, or those of any verdict that match a search.
-func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
-	l, err := d.cache.current(r.Context())
+// rereadWait limits the delay of a list for the check whether its decisions were submitted.
+const rereadWait = 2 * time.Second
+
+// currentRows is rows for the cached list. It reads those organisations again whose decisions have gone out to be signed.
+func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
+	l, err := d.cache.current(ctx)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	rows, err := d.rows(l)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	var sent []registry.ID
+	for _, row := range rows {
+		if row.toSign() && !row.Decided().Saved.IsZero() {
+			sent = append(sent, row.ID)
+		}
+	}
+	if sent == nil {
+		return l, rows, nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, rereadWait)
+	defer cancel()
+	entries, _ := accreditation.Reread(ctx, d.client, sent) // the page says how old the list is
+	for _, e := range entries {
+		l = d.cache.update(e)
+	}
+	rows, err = d.rows(l)
+	return l, rows, err
+}
+
+// list shows the rows with one verdict, or the open and settled ones that match a search.
+func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
+	l, rows, err := d.currentRows(r.Context())
 	if err != nil {
 		return err
 	}
@@ -128,13 +162,11 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 
 	saved := savedIn(rows, q.Get("saved"))
 	unapproved := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Unapproved() == nil })
-	rows = slices.DeleteFunc(rows, func(row *row) bool {
-		if len(words) == 0 {
-			return row.Decided().Verdict != verdict
-		}
-		text := names.Fold(fmt.Sprintln(row.Name, row.Domain, row.LEI, row.ID, row.Check.Contact, row.Decided().Note))
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
-	})
+	if len(words) == 0 {
+		rows = slices.DeleteFunc(rows, func(row *row) bool { return row.Decided().Verdict != verdict })
+	} else if rows, err = d.search(l, rows, words); err != nil {
+		return err
+	}
 
 	from, _ := strconv.Atoi(q.Get("from"))
 	from = min(max(from, 0), len(rows))

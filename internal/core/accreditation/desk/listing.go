@@ -1,6 +1,7 @@
 package desk
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -44,13 +45,14 @@ func newListing(all []*accreditation.Entry, notes notes) (*listing, error) {
 	return l, nil
 }
 
+// entry returns the newest entry of an organisation, or nil.
+func (l *listing) entry(id registry.ID) *accreditation.Entry {
+	return cmp.Or(l.newer[id], l.listed[id])
+}
+
 // with returns a listing that has e in place of the organisation's earlier entry.
 func (l *listing) with(e *accreditation.Entry) *listing {
-	known := l.newer[e.ID]
-	if known == nil {
-		known = l.listed[e.ID]
-	}
-	if known != nil && sameApplication(known, e) {
+	if known := l.entry(e.ID); known != nil && sameApplication(known, e) {
 		return l
 	}
 

@@ -21,12 +21,22 @@ type note struct {
 	accreditation.Decision `json:",inline"`
 	Head                   registry.OpID `json:"head"`
 	At                     time.Time     `json:"at"`
-	Uses                   []string      `json:"uses,omitempty"` // that waited
-	Saved                  time.Time     `json:"saved,omitzero"` // when it first went into a file to be signed
+	Uses                   []string      `json:"uses,omitempty"`   // that waited
+	Contact                string        `json:"contact,omitzero"` // from the applicant's domain
+	Saved                  time.Time     `json:"saved,omitzero"`   // when it first went into a file to be signed
 }
 
 // about reports whether the note is about the application as it is now.
 func (n note) about(e *accreditation.Entry) bool { return n.Head == e.Head && n.Standing == e.Standing }
+
+// aboutIdentityOf reports whether the note is about the identity that the organisation has now.
+func (n note) aboutIdentityOf(e *accreditation.Entry) bool {
+	op, err := registry.ReplayOperation([]byte(n.Operation))
+	if err != nil || op.Record == nil {
+		return true // a damaged note must not silence an alarm
+	}
+	return op.Record.SameIdentity(&registry.Record{Name: e.Name, LEI: e.LEI, Jurisdiction: e.Jurisdiction, Roles: e.Roles, Domain: e.Domain})
+}
 
 // notes keeps all notes. Its one bucket maps an organisation's identifier to a JSON array of them, newest first.
 type notes struct{ db *bolt.DB }
@@ -73,12 +83,30 @@ func (s notes) fill(rows ...*row) error {
 	})
 }
 
-// add returns when the note is on disk.
-func (s notes) add(id registry.ID, n note) error {
+// each calls f for each organisation that has notes.
+func (s notes) each(f func(registry.ID, []note)) error {
+	return s.db.View(func(tx *bolt.Tx) error {
+		return tx.Bucket(bucket).ForEach(func(key, _ []byte) error {
+			all, err := notesIn(tx, registry.ID(key))
+			if err == nil {
+				f(registry.ID(key), all)
+			}
+			return err
+		})
+	})
+}
+
+var errNewerNote = errors.New("another decision on this application was saved at the same time")
+
+// add returns when the note is on disk. The error is errNewerNote unless the organisation has exactly known notes.
+func (s notes) add(id registry.ID, n note, known int) error {
 	return s.db.Update(func(tx *bolt.Tx) error {
 		earlier, err := notesIn(tx, id)
 		if err != nil {
 			return err
+		}
+		if len(earlier) != known {
+			return errNewerNote
 		}
 		return putNotes(tx, id, append([]note{n}, earlier...))
 	})
@@ -92,7 +120,7 @@ func (s notes) markSaved(rows []*row, at time.Time) error {
 			if err != nil {
 				return err
 			}
-			all[len(all)-len(r.Notes)].Saved = at // she may have added a note since the row was read
+			all[len(all)-len(r.Notes)].Saved = at // the clerk may have added a note since the row was read
 			if err := putNotes(tx, r.ID, all); err != nil {
 				return err
 			}

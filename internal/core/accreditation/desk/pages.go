@@ -46,14 +46,16 @@ func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 		if err == nil {
 			return
 		}
-		status := http.StatusConflict
-		title := "This did not work"
-		if errors.Is(err, registry.Unavailable) {
-			status = http.StatusServiceUnavailable
-			title = "The registry does not answer"
-		}
+		status, title := describe(err)
 		_ = show(w, status, "message", title, program.Visible(err.Error())) // this template cannot fail
 	})
+}
+
+func describe(err error) (status int, title string) {
+	if errors.Is(err, registry.Unavailable) {
+		return http.StatusServiceUnavailable, "The registry does not answer"
+	}
+	return http.StatusConflict, "This did not work"
 }
 
 func show(w http.ResponseWriter, status int, name, title string, content any) error {
