@@ -424,7 +424,7 @@ paths:
           schema: {$ref: "#/components/schemas/OrganisationStatus"}
         - name: order
           in: query
-          description: Sorts the results by name. It cannot be combined with `domain` or `lei`.
+          description: Sorts the results by name, unless you search by `domain` or `lei`.
           schema: {type: string, enum: [name]}
         - name: after
           in: query

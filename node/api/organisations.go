@@ -103,8 +103,8 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 	}
 
 	want.ByName = q.Has(wire.ParamOrder)
-	if want.ByName && (q.Get(wire.ParamOrder) != wire.ParamName || want.Domain != "" || want.LEI != "") {
-		return want, invalid("order %.20q: expected name, and neither a domain nor an LEI", q.Get(wire.ParamOrder))
+	if want.ByName && q.Get(wire.ParamOrder) != wire.ParamName {
+		return want, invalid("order %.20q: expected name", q.Get(wire.ParamOrder))
 	}
 	if len(want.Name) > registry.MaxName {
 		return want, invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)

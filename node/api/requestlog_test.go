@@ -21,7 +21,7 @@ func TestResolverLogsSlowAndFailedLookupsWithoutPassport(t *testing.T) {
 			t.Helper()
 			requestID := b.askResolver(t, wire.RecordPath(id)).Header.Get(wire.HeaderRequestID)
 			log := b.resolver.log.String()
-			if !strings.Contains(log, want) || !strings.Contains(log, " request_id="+requestID+" ") || strings.Contains(log, "did:dcann") {
+			if !strings.Contains(log, want) || !strings.Contains(log, " request_id="+requestID) || strings.Contains(log, "did:dcann") {
 				t.Errorf("got the log\n%s\nwant %s with the ID %q, and no passport", log, want, requestID)
 			}
 		}

@@ -3,12 +3,14 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 )
@@ -85,6 +87,25 @@ func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "has been silent") {
 			t.Errorf("Join: got %v, want an error that the node has been silent", err)
+		}
+	})
+}
+
+// The caller gives up before the fault has lasted long enough to end the join.
+func TestJoinWithShortTimeoutNamesWrongKey(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startFaultyFleet(t, 1, 1, false, nil)
+		leader := f.waitAllUp()
+		s := f.add("n2", false)
+		f.hosts["n2"] = &host{key: testkit.Key(), guard: filepath.Join(s.dir, "signed")}
+		s.start()
+		time.Sleep(time.Second)
+
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
+		if err == nil || !strings.Contains(err.Error(), "gets no vote") || !strings.Contains(err.Error(), "key") {
+			t.Errorf("Join: got %v, want an error about the checkpoint key", err)
 		}
 	})
 }

@@ -194,7 +194,7 @@ type OrganisationQuery struct {
 	Domain string
 	LEI    string
 	Status registry.OrgStatus
-	ByName bool   // sort by name; not with Domain or LEI
+	ByName bool   // sort by name, unless Domain or LEI is set
 	After  string // OrganisationPage.Next of the previous page
 	Limit  int    // 0: DefaultPage
 }

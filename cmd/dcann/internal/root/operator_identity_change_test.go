@@ -97,12 +97,13 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 	})
 }
 
-// The operator has sent the update, so the organisation's wallet does not know it.
+// Another machine has signed the update, and the operator has sent it. So the organisation's wallet does not know it.
 func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org check DID").expect(program.ExitOK)
-		p.handIn("update", "1m", "--name Harbour --domain "+p.domain)
+		p.runLine("org update DID --yes --unsigned ./update.json --name Harbour --domain " + p.domain).expect(program.ExitOK)
+		p.runLine("sign --yes --wallet ./offline --key ./owner.pem --send-in 1m --out ./update ./update.json").expect(program.ExitOK)
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes --same-owner --wallet ./operator ./update").expect(program.ExitOK)
 
 		code, _, stderr := p.run(t.Context(), "org", "check", p.id)

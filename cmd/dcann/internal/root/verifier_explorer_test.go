@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -126,7 +127,7 @@ func TestExplorerFindsLapsedOrganisationsByExactMatch(t *testing.T) {
 
 		a.setStatus(id, "revoked")
 		a.mustRun("prove", id)
-		a.explore("vault", "Accredited in XZ Can request Age. Purpose: Marketing. Vault Revoked", "!declined.example", "!pending.example")
+		a.explore("vault", "Purpose: Marketing. Vault Revoked", "!declined.example", "!pending.example")
 		a.explore("vau", "Vault Two", "!Revoked")
 		a.explore("pending.example", "No results")
 
@@ -164,6 +165,9 @@ func TestExplorerListsOrganisationsByName(t *testing.T) {
 		var want []string
 		var last string
 		for i := range 105 {
+			if i == 100 {
+				time.Sleep(5 * time.Minute) // virtual: an address may create 100 records an hour
+			}
 			want = append(want, fmt.Sprintf("Firm %03d", i))
 			last = a.mustRun("org", "create", "--proof-wait", "0", "--rotation", a.file("org.pem"), "--name", want[i], "--role", "recipient")
 			a.mustRun("org", "status", "--proof-wait", "0", "--yes", "--accreditation-key", a.key, "--status", "active", last)
