@@ -63,11 +63,11 @@ groups:
       - alert: DcannLookupsSlow
         # A resolver waits for distant countries, and a proof may wait for the next checkpoint. So those get the longer limit.
         expr: >-
-          sum by (job, instance) (rate(dcann_http_request_seconds_bucket{route=~"/v1/records/:did(/bundle)?|/1.0/identifiers/.+",le="2.5"}[5m]))
-          / sum by (job, instance) (rate(dcann_http_request_seconds_count{route=~"/v1/records/:did(/bundle)?|/1.0/identifiers/.+"}[5m])) < 0.75
+          sum by (job, instance) (rate(dcann_http_request_seconds_bucket{route=~"/v1/records/:did|/v1/records/:did/bundle",le="2.5"}[5m]))
+          / sum by (job, instance) (rate(dcann_http_request_seconds_count{route=~"/v1/records/:did|/v1/records/:did/bundle"}[5m])) < 0.75
           or (
-            sum by (job, instance) (rate(dcann_http_request_seconds_bucket{route=~"/v1/records/:did|/1.0/identifiers/.+",le="0.5"}[5m]))
-            / sum by (job, instance) (rate(dcann_http_request_seconds_count{route=~"/v1/records/:did|/1.0/identifiers/.+"}[5m])) < 0.75
+            sum by (job, instance) (rate(dcann_http_request_seconds_bucket{route="/v1/records/:did",le="0.5"}[5m]))
+            / sum by (job, instance) (rate(dcann_http_request_seconds_count{route="/v1/records/:did"}[5m])) < 0.75
             and on (job, instance) dcann_node_ready
           )
         for: 10m
