@@ -5,6 +5,8 @@ gotestsum_version=v1.13.0
 staticcheck_version=v0.8.2
 actionlint_version=1.7.12
 node_version=22.22.3
+node_oldest_version=20.20.2
+node_newest_version=26.10.0
 seaweedfs_version=4.18
 minio_version=2025.01.20.14.49.07
 kubernetes_version=1.34.3
@@ -70,6 +72,16 @@ need_node() {
   # Debian's npm may work only with Debian's node.
   npm --version >/dev/null 2>&1 || ln -sf "$cache/nodejs-$node_version/bin/npm" "$cache/bin/"
   hash -r
+}
+
+# need_other_node COMMAND VERSION puts another release of Node.js on PATH, under that name.
+need_other_node() {
+  local prefix=$cache/nodejs-$2
+  [ "$("$1" --version 2>/dev/null)" != "v$2" ] || return 0
+  command -v micromamba >/dev/null || fail "install micromamba, or put Node.js $2 on PATH as $1"
+  rm -rf "$prefix"
+  micromamba create -q -y -p "$prefix" -c conda-forge "nodejs=$2"
+  ln -sf "$prefix/bin/node" "$cache/bin/$1"
 }
 
 # need_modules DIR installs the npm packages of a directory, unless they are those of its lock file.
@@ -160,6 +172,8 @@ tools_of() {
       [ "$form" = whole ] || return 0
       need /usr/lib/python3/dist-packages/jwcrypto=python3-jwcrypto ruby=ruby /usr/share/doc/ruby-jwt=ruby-jwt \
         /usr/share/perl5/Crypt/JWT.pm=libcrypt-jwt-perl chromium-headless-shell=chromium-headless-shell tinyproxy=tinyproxy-bin
+      need_other_node node-oldest "$node_oldest_version"
+      need_other_node node-newest "$node_newest_version"
       need_networks
       need_modules internal/e2e/browser
       ;;

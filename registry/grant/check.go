@@ -80,7 +80,7 @@ type Deposit struct {
 	Time int64
 	Key  jws.Multikey // the key that signed the grant
 
-	Stopped   Reason      // Revoked, Replaced, Expired or Paused; empty for a live grant
+	Stopped   Reason      // Revoked, Replaced, Expired, StrandGone or Paused; empty for a live grant
 	Provider  registry.ID // if Replaced: the successor's provider
 	Successor Name        // if Replaced: the successor's ID
 }
@@ -153,7 +153,11 @@ func CheckScope(g *Content, f *Facts) error {
 		e.Successor = d.Successor
 		return e
 	case d.Stopped == Expired || f.Now.Unix() >= g.Exp:
-		return Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
+		e := Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
+		e.Exp = g.Exp
+		return e
+	case d.Stopped == StrandGone:
+		return Errorf(StrandGone, "the holder has left this vault, and may have moved the grant to another one")
 	case d.Stopped != "":
 		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
 	case !slices.Contains(g.Paths, f.Path) && !linksOnly:

@@ -49,6 +49,7 @@ type Error struct {
 	RetryAfter time.Duration // when to try again; 0 if unknown
 	Provider   registry.ID   // if Replaced: the successor's provider
 	Successor  Name          // if Replaced: the successor's ID
+	Exp        int64         // if Expired: the grant's expiry, in seconds since 1970; 0 if unknown
 	Ended      bool          // for a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
 
 	// Cause is for this module's own health reports. It is never sent, and errors.Is ignores it.

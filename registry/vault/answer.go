@@ -135,11 +135,18 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 		return Problem{}, marked(answer.Header)
 	}
 
+	// A company deletes data on these words, and an API gateway may use them for its own credentials.
+	if isEnding(p.Reason) {
+		return p, hasGateHeaders(answer.Header)
+	}
+
 	reasoned := registry.ValidLabel(string(p.Reason)) &&
 		(strings.HasSuffix(p.Type, "/"+string(p.Reason)) || p.Error+p.Description != "")
 	badClient := p.Error == "invalid_client" && answer.StatusCode == http.StatusUnauthorized
 	return p, marked(answer.Header) || reasoned || badClient
 }
+
+func isEnding(r grant.Reason) bool { return r == grant.Revoked || r == grant.Expired }
 
 // hasForm reports whether a success without the mark has the status and headers that a gate gives to r. decode checks JSON.
 func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {

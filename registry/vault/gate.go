@@ -65,7 +65,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	defer cancel()
 	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
 	answer, err := g.send(ctx, http.MethodGet, address, nil, nil)
-	if errors.Is(err, NotFound) {
+	if errors.Is(err, NotFound) || isEnding(grant.ReasonOf(err)) { // this request names no grant that could have ended
 		return nil, grant.Errorf(WrongGate, "the provider %s runs no gate at %s, its registered endpoint", provider, g.Issuer)
 	}
 	if err != nil {

@@ -103,13 +103,14 @@ type Problem struct {
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds, as in the header Retry-After
 	Provider   registry.ID  `json:"provider,omitzero"`   // replaced
 	Successor  grant.Name   `json:"successor,omitzero"`  // replaced
+	Exp        int64        `json:"exp,omitzero"`        // expired
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error
 }
 
 // err turns the problem of an answer with this status back into an error. The text is a stranger's.
 func (p Problem) err(status int) *grant.Error {
 	e := &grant.Error{Reason: p.Reason, Detail: plain(p.Detail + p.Description), Provider: p.Provider, Successor: p.Successor,
-		Ended: p.Ended, RetryAfter: time.Duration(min(max(p.RetryAfter, 0), 1<<31)) * time.Second}
+		Exp: p.Exp, Ended: p.Ended, RetryAfter: time.Duration(min(max(p.RetryAfter, 0), 1<<31)) * time.Second}
 	if !registry.ValidLabel(string(e.Reason)) {
 		e.Reason = cmp.Or(ReasonOf(status), Unreachable)
 	}

@@ -66,9 +66,9 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 			name:   "an escape in a refusal",
 			route:  "token",
 			status: 400,
-			body:   `{"reason":"revoked","error_description":"\u001b[2J"}`,
+			body:   `{"reason":"key-gone","error_description":"\u001b[2J"}`,
 			call:   token,
-			want:   grant.Revoked,
+			want:   grant.KeyGone,
 		},
 		{
 			name:   "a name with ..",

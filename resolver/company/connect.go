@@ -111,6 +111,9 @@ func (c *Company) reconnect(ctx context.Context, provider registry.ID, name gran
 	return conn, err
 }
 
+// errInactiveProvider is the Cause of a Replaced error that comes from an inactive provider.
+var errInactiveProvider = errors.New("the provider is not active")
+
 // replacedAt queries an inactive provider about a grant. It returns the provider's error if that is grant.Replaced, and
 // nil otherwise. The provider need not be trusted, because the holder signs the successor, and the successor names the
 // old grant.
@@ -125,10 +128,12 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	if err == nil {
 		_, err = gate.Token(ctx, c.by, vault.ScopeOf(name))
 	}
-	if errors.Is(err, grant.Replaced) {
-		return err
+	replaced, ok := errors.AsType[*grant.Error](err)
+	if !ok || replaced.Reason != grant.Replaced {
+		return nil
 	}
-	return nil
+	replaced.Cause = errInactiveProvider
+	return replaced
 }
 
 // errStillHonoured is the Cause of an Expired error that this package detected although the gate issued a token.
@@ -227,6 +232,7 @@ func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*conn
 // cannot be verified. The final one is checked against old.
 func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
 	last := old.Name
+	viaInactive := false
 	for n := 0; ; n++ {
 		replaced, ok := errors.AsType[*grant.Error](err)
 		if !ok || replaced.Reason != grant.Replaced {
@@ -241,6 +247,13 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
+
+		// A gate does not return a grant that has ended, so nothing shows that it was this customer's.
+		viaInactive = viaInactive || replaced.Cause == errInactiveProvider
+		if viaInactive && (errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired)) {
+			return nil, grant.Errorf(grant.ProviderInactive,
+				"an inactive provider names a successor of the grant %s that has ended, and so cannot be verified", old.Name)
+		}
 		if err == nil && c.options.OnReplaced != nil {
 			c.options.OnReplaced(old, conn.grant)
 		}

@@ -1,9 +1,11 @@
 package company
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -36,17 +38,20 @@ type Status struct {
 const expiryGrace = 7 * 24 * time.Hour
 
 // Status reports whether a stored grant is Active, Paused or Ended. g is as for Resume, and a successor is also passed
-// to Options.OnReplaced. This machine's clock never ends a grant.
+// to Options.OnReplaced. Neither this machine's clock nor a vault's ends a grant.
 //
 // Give ctx a deadline. If the deadline passes while Status waits for the vault, that counts as a vault outage. Status
-// fails only if g is not a grant to this company, if the company's own record cannot be resolved, if signing fails, or
-// if ctx is cancelled.
+// fails only if g is not a grant to this company, if the company's own record cannot be resolved or does not list
+// its signing key, if signing fails, or if ctx is cancelled.
 func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
-	if g == nil || g.Text() == "" || g.Grantee.ID != c.by.ID {
+	if g == nil || g.Exp == 0 || g.Grantee.ID != c.by.ID {
 		return Status{}, grant.Errorf(vault.Invalid, "expected a stored grant to the company %s, from grant.Parse", c.by.ID)
 	}
 	now, err := c.registryTime(ctx)
 	if err != nil {
+		return Status{}, err
+	}
+	if err := c.checkOwnKey(ctx); err != nil {
 		return Status{}, err
 	}
 
@@ -72,12 +77,15 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	}
 
 	end := time.Unix(g.Exp, 0).Add(expiryGrace)
+	exp := g.Exp
 	if replaced {
 		end = end.Add(time.Duration(grant.MaxLife) * 24 * time.Hour)
+		exp = cmp.Or(failure.Exp, exp) // only the gate knows the successor's expiry
 	}
+	expiredAtGate := failure.Reason == grant.Expired && failure.Cause != errStillHonoured
 
 	switch {
-	case endedByGate(failure):
+	case failure.Reason == grant.Revoked, expiredAtGate && now.Unix() >= exp:
 		return Status{Ended, failure.Reason, g}, nil
 	case !now.Before(end):
 		return Status{Ended, grant.Expired, g}, nil
@@ -87,9 +95,21 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	return Status{Paused, failure.Reason, g}, nil
 }
 
-func endedByGate(failure *grant.Error) bool {
-	isEnding := failure.Reason == grant.Revoked || failure.Reason == grant.Expired
-	return isEnding && failure.Cause != errStillHonoured
+// checkOwnKey fails if the company's record lacks its signing key. No gate would name a successor then, so a renewed
+// grant would seem to end with its first expiry. A closed company has no keys, and its grants do end.
+func (c *Company) checkOwnKey(ctx context.Context) error {
+	key := c.by.Key.Public().Multikey()
+	isOwn := func(k registry.Key) bool {
+		return k.Key == key && k.Has(registry.UseSign) && k.Retired == nil && (c.by.KeyID == "" || c.by.KeyID == k.ID)
+	}
+
+	return c.withParty(ctx, c.by.ID, func(self grant.Party) error {
+		if self.Record != nil && !slices.ContainsFunc(self.Record.Keys, isOwn) {
+			return grant.Errorf(grant.KeyGone, "%s does not list the key %s as its current signing key %q: see dcann org show",
+				c.by.ID, key, c.by.KeyID)
+		}
+		return nil
+	})
 }
 
 // registryTime returns the time of the proof of the company's own record. It is never ahead of the registry's clock.

@@ -80,9 +80,10 @@ func TestStatusWithSilentRegistry(t *testing.T) {
 	})
 }
 
-func TestStatusNeedsTheGrantsText(t *testing.T) {
+func TestStatusNeedsTheGrantsContent(t *testing.T) {
 	s := newScene(t)
 	g := s.newAccess().Grant()
 	s.wantReason(vault.Invalid, errOf(s.company.Status(t.Context(), nil)))
-	s.wantReason(vault.Invalid, errOf(s.company.Status(t.Context(), &grant.Grant{Name: g.Name, Content: g.Content})))
+	s.wantReason(vault.Invalid, errOf(s.company.Status(t.Context(), &grant.Grant{Name: g.Name, Content: grant.Content{Grantee: g.Grantee}})))
+	s.wantState(company.Active, &grant.Grant{Name: g.Name, Content: g.Content})
 }

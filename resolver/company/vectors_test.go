@@ -2,6 +2,7 @@ package company_test
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"maps"
 	"net/http"
@@ -24,6 +25,7 @@ import (
 // vectorFile is testdata/vectors.json. The README beside it describes the members.
 type vectorFile struct {
 	Company          registry.ID
+	Seed             string
 	Requests, Grants map[string]string
 	Records          map[string]*resolver.Result
 	Metadata         map[string]map[string]string
@@ -36,6 +38,8 @@ type vector struct {
 	Name, Request, Callback, Stored string
 	Records, Cached                 map[string]*resolver.Result
 	Metadata                        map[string]string
+	Discovery                       map[string]any
+	Unmarked                        bool
 	Tokens                          map[string]map[string]any
 	Grant                           grant.Name
 	Reason                          grant.Reason
@@ -66,7 +70,9 @@ func (v vector) Find(_ context.Context, id string, q resolver.Query) (*resolver.
 
 func (v vector) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
-	w.Header().Set(vault.HeaderGate, "1")
+	if !v.Unmarked {
+		w.Header().Set(vault.HeaderGate, "1")
+	}
 	w.Header().Set("Content-Type", "application/json")
 
 	var body any
@@ -74,6 +80,10 @@ func (v vector) RoundTrip(r *http.Request) (*http.Response, error) {
 		metadata := maps.Clone(v.shared.Metadata[gate])
 		maps.Copy(metadata, v.Metadata)
 		body = metadata
+		if v.Discovery != nil {
+			w.WriteHeader(http.StatusBadRequest)
+			body = v.Discovery
+		}
 	} else {
 		// Only the stored grant's own provider gets its text.
 		var wantText string
@@ -117,7 +127,8 @@ func TestVectors(t *testing.T) {
 
 func (v vector) newCompany(options company.Options) *company.Company {
 	options.Transport = v
-	c := company.New(grant.Signer{ID: v.shared.Company, KeyID: "sign-1", Key: testkit.Key()}, nil, options)
+	key := testkit.SeededKey(rogue.Must(hex.DecodeString(v.shared.Seed)))
+	c := company.New(grant.Signer{ID: v.shared.Company, KeyID: "sign-1", Key: key}, nil, options)
 	c.SetFinder(v)
 	return c
 }

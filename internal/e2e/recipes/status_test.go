@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit"
@@ -53,6 +55,7 @@ func TestStatus(t *testing.T) {
 	shortLived := ann.grantFor(t, 10*time.Second)
 	s.expectWithClockAhead(ann.grantFor(t, 6*time.Hour), 12*time.Hour)
 	s.awaitRefusal(shortLived, grant.Expired)
+	s.awaitProof(shortLived.Exp)
 	s.expect("expired", shortLived, "ended expired")
 	ann.run(t, "grant revoke "+string(ann.grant.Name))
 	s.expect("revoked", ann.grant, "ended revoked")
@@ -140,6 +143,17 @@ func (s statusScene) ask(g *grant.Grant) map[string]string {
 		got[l.name] = s.shell(s.t, `DEADLINE=$1 `+l.status+` "$2"`, seconds(s.deadline), g.Text())
 	}
 	return got
+}
+
+// awaitProof waits until the resolver's proof of the shop is dated at or after a time.
+func (s statusScene) awaitProof(at int64) {
+	s.t.Helper()
+	testkit.Eventually(s.t, "the registry has proved the time", func() bool {
+		var record resolver.Result
+		text := s.shell(s.t, `curl -sf "$RESOLVER/v1/records/$shop?consistency=linearizable"`)
+		check(s.t, json.Unmarshal([]byte(text), &record))
+		return record.Proof.AsOf.Millis().Time().Unix() >= at
+	})
 }
 
 func seconds(d time.Duration) string { return strconv.Itoa(int(d.Seconds())) }

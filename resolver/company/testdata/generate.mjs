@@ -350,12 +350,14 @@ Object.assign(grants, { old: old.text, foreign: foreign.text })
  * Adds a call of status, whose result is a state and a reason, or only the reason of an error. The registry's time is
  * `after` seconds after the grant's expiry. `first` and `second` are the token responses of the two providers.
  */
-function status(name, state, reason, { after = -day, first, second, self = company(), stored = 'old', records }) {
+function status(name, state, reason, situation) {
+  const { after = -day, first, second, self = company(), stored = 'old', records, ...server } = situation
   const asOf = new Date((expiry + after) * 1000).toISOString()
   const own = { [shop]: self && { ...self, proof: { asOf } } }
   const tokens = { [`/one grant:${old.name}`]: first, [`/two grant:${moved.name}`]: second }
   const grant = state && (state === 'active' && second ? moved.name : old.name)
-  statusVectors.push({ name: `status: ${name}`, stored, state, reason, grant, records: { ...records, ...own }, tokens })
+  const result = { state, reason, grant }
+  statusVectors.push({ name: `status: ${name}`, stored, ...result, records: { ...records, ...own }, tokens, ...server })
 }
 
 const grace = 7 * day
@@ -368,7 +370,16 @@ status('in force', 'active', undefined, works)
 status('six hours left', 'active', undefined, { ...works, after: -6 * 3600 })
 status('revoked', 'ended', 'revoked', says('revoked'))
 status('expired', 'ended', 'expired', { ...says('expired'), after: 0 })
-status('expired before the proof shows it', 'ended', 'expired', { ...says('expired'), after: -60 })
+status('expired before the proof shows it', 'paused', 'expired', { ...says('expired'), after: -1 })
+status('the gate reports an earlier expiry', 'paused', 'expired', {
+  first: refusal('expired', { exp: expiry - 2 * day }),
+})
+for (const reason of ['revoked', 'expired']) {
+  const gateway = { ...says(reason), unmarked: true }
+  status(`a gateway says ${reason}`, 'paused', 'unreachable', { ...gateway, after: 0 })
+  status(`a gateway says ${reason} after the grace`, 'ended', 'expired', { ...gateway, after: grace })
+  status(`${reason} from discovery`, 'paused', 'wrong-gate', { discovery: refusal(reason), after: 0 })
+}
 status('expired, but the gate issues a token', 'paused', 'expired', { ...works, after: 0 })
 status('the gate issues a token after the grace', 'ended', 'expired', { ...works, after: grace })
 status('an earlier gate has erased the customer', 'paused', 'wrong-gate', { first: token({ text: '' }, one, []) })
@@ -393,6 +404,24 @@ status('moved', 'active', undefined, movedTo(token(moved, two)))
 status('moved, after the grace', 'active', undefined, { ...movedTo(token(moved, two)), after: grace })
 status('moved from a closed provider', 'active', undefined, { ...movedTo(token(moved, two)), ...withRecord(closed) })
 status('revoked successor', 'ended', 'revoked', movedTo(refusal('revoked')))
+const lapsed = (exp) => movedTo(refusal('expired', { exp }))
+status('expired successor', 'ended', 'expired', { ...lapsed(expiry + 89 * day), after: 89 * day })
+status('expired successor with a shorter life', 'ended', 'expired', lapsed(expiry - day))
+status('successor that expired before the proof shows it', 'paused', 'expired', {
+  ...lapsed(expiry + 89 * day),
+  after: 89 * day - 1,
+})
+status('expired successor at a gate that reports no expiry', 'ended', 'expired', { ...lapsed(), after: 0 })
+for (const reason of ['revoked', 'expired']) {
+  for (const [name, records] of Object.entries({ suspended, closed: withRecord(closed) })) {
+    const named = { ...movedTo(refusal(reason)), ...records }
+    status(`${reason} successor from a ${name} provider`, 'paused', 'provider-inactive', { ...named, after: grace })
+    status(`${reason} successor from a ${name} provider, at the deadline`, 'ended', 'expired', {
+      ...named,
+      after: longGrace,
+    })
+  }
+}
 status('failing successor', 'paused', 'unavailable', { ...movedTo(refusal('unavailable')), after: longGrace - 1 })
 status('failing successor that must have expired', 'ended', 'expired', {
   ...movedTo(refusal('unavailable')),
@@ -425,6 +454,18 @@ for (const standing of ['suspended', 'revoked']) {
 }
 status('closed company', 'paused', 'grantee-inactive', { ...says('grantee-inactive'), self: deactivated(company()) })
 status('sold company', 'paused', 'epoch-changed', { ...works, self: company({ epoch: 3 }) })
+const withKey = (changes) => {
+  const self = company()
+  Object.assign(self.record.keys[0], changes)
+  return { ...says('unauthorised'), self, after: grace }
+}
+status("a key that is not the company's", undefined, 'key-gone', withKey({ key: strangerKey.multikey }))
+status("the company's retired key", undefined, 'key-gone', withKey({ retired: expiry - day }))
+status('closed company, after the grace', 'ended', 'expired', {
+  ...says('unauthorised'),
+  self: deactivated(company()),
+  after: grace,
+})
 status('absent company', undefined, 'grantee-inactive', { ...says('revoked'), self: null })
 status("another company's grant", undefined, 'invalid', { stored: 'foreign', after: grace })
 

@@ -37,7 +37,11 @@ export class Gate {
     const url = this.issuer.replace(/^(\w+:\/\/[^/]+)(.*)\/$/, '$1/.well-known/oauth-authorization-server$2')
     await this.#transport.retrying(signal, async () => {
       const reply = await this.#transport.send(signal, url)
-      await this.#checkSuccess(reply)
+      await this.#checkSuccess(reply).catch((error) => {
+        // This request names no grant that could have ended.
+        check(!hasReason(error, 'revoked', 'expired'), 'wrong-gate', `the provider runs no gate at ${this.issuer}`)
+        throw error
+      })
       const metadata = await readJSON(reply, 'issuer')
       checkMetadata(metadata, this.provider, this.issuer)
 
@@ -108,7 +112,11 @@ export class Gate {
 
     const problem = await readObject(reply)
     const answer = { status: reply.status, headers: reply.headers, body: new Blob([JSON.stringify(problem)]) }
-    const isRejection = reply.status >= 400 && (await isFromGate(answer, {}, false))
+
+    // A company deletes data on these words, and an API gateway may use them for its own credentials.
+    const isEnding = problem.reason === 'revoked' || problem.reason === 'expired'
+    const isOwn = isEnding ? hasGateHeaders(reply) : await isFromGate(answer, {}, false)
+    const isRejection = reply.status >= 400 && isOwn
     const refusal = isRejection ? await parseRefusal(answer, 'vault') : proxyRefusal(answer, this.issuer)
     const { reason, message, status, retryAfter } = refusal
     throw new DcannError(reason, message, { status, retryAfter, requestId: requestIdOf(reply), problem })

@@ -21,6 +21,7 @@ const maxSuccessorLife = 397 * day
  */
 export async function statusOf(signal, resolver, vaults, stored) {
   const now = await registryTime(signal, resolver, stored.content.grantee.id)
+  await vaults.checkOwnKey(signal)
 
   // The passport is resolved meanwhile, since either its country or the vault can use up the deadline.
   const [passportEnded, { connection, error, isReplaced }] = await Promise.all([
@@ -35,7 +36,10 @@ export async function statusOf(signal, resolver, vaults, stored) {
   const grant = describe(stored)
   const isFromGate = error.problem !== undefined
   const end = stored.content.exp + expiryGrace + (isReplaced ? maxSuccessorLife : 0)
-  if (isFromGate && error.hasReason('revoked', 'expired')) return { state: 'ended', reason: error.reason, grant }
+  const successorExp = isReplaced ? Number(error.problem?.exp) : 0 // only the gate knows it
+  const exp = successorExp || stored.content.exp
+  if (isFromGate && error.hasReason('revoked')) return { state: 'ended', reason: 'revoked', grant }
+  if (isFromGate && error.hasReason('expired') && now >= exp) return { state: 'ended', reason: 'expired', grant }
   if (now >= end) return { state: 'ended', reason: 'expired', grant }
   if (passportEnded) return { state: 'ended', reason: 'passport-inactive', grant }
   return { state: 'paused', reason: error.reason, grant }

@@ -88,6 +88,19 @@ export class Vaults {
   }
 
   /**
+   * Throws if the company's record lacks its signing key. No gate would name a successor then, so a renewed grant would
+   * seem to end with its first expiry. A closed company has no keys, and its grants do end.
+   * @param {Signal} signal
+   */
+  async checkOwnKey(signal) {
+    try {
+      await this.#identity.signer(signal)
+    } catch (error) {
+      if (!hasReason(error, 'grantee-inactive')) throw error
+    }
+  }
+
+  /**
    * Connects to a stored grant, or to the grant that has replaced it.
    * @param {Signal} signal
    * @param {Grant} stored
@@ -114,19 +127,32 @@ export class Vaults {
   async tryFollow(signal, stored, now) {
     let address = { provider: stored.content.aud, name: stored.name }
     let previous = ''
+    let viaInactive = false
 
     try {
       for (let followed = 0; ; followed++) {
-        const { connection, replacement } = await this.#reconnect(signal, address, followed > 0, stored, now)
+        const { connection, replacement, isInactive } = await this.#reconnect(
+          signal,
+          address,
+          followed > 0,
+          stored,
+          now,
+        )
         if (connection) {
           if (previous) checks.checkSucceeds(connection.grant, stored, previous)
           return { connection, isReplaced: previous !== '' }
         }
 
         previous = address.name
+        if (isInactive) viaInactive = true
         address = checks.readSuccessor(replacement ?? {}, followed)
       }
     } catch (error) {
+      // A gate does not return a grant that has ended, so nothing shows that it was this customer's.
+      if (viaInactive && hasReason(error, 'revoked', 'expired')) {
+        const message = 'an inactive provider names a successor that has ended, and so cannot be verified'
+        return { error: new DcannError('provider-inactive', message), isReplaced: true }
+      }
       return { error, isReplaced: previous !== '' }
     }
   }
@@ -138,15 +164,16 @@ export class Vaults {
    * @param {boolean} isNew
    * @param {Grant} stored
    * @param {number} [now]
-   * @returns {Promise<{connection?: Connection, replacement?: Record<string, unknown>}>}
+   * @returns {Promise<{connection?: Connection, replacement?: Record<string, unknown>, isInactive?: boolean}>}
    */
   async #reconnect(signal, address, isNew, stored, now) {
     try {
       return { connection: await this.connect(signal, address, isNew, stored, now) }
     } catch (error) {
-      const outcome = hasReason(error, 'provider-inactive') ? await this.#errorAtInactive(signal, address) : error
+      const isInactive = hasReason(error, 'provider-inactive')
+      const outcome = isInactive ? await this.#errorAtInactive(signal, address) : error
       if (!(outcome instanceof DcannError) || outcome.reason !== 'replaced') throw error
-      return { replacement: outcome.problem }
+      return { replacement: outcome.problem, isInactive }
     }
   }
 

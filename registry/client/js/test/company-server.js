@@ -37,7 +37,8 @@ export async function play(t, vector = vectorNamed('resume: in force'), options 
     const form = new URLSearchParams(await text(req))
     const playVector = () => {
       const [status, body] = respond(world.vector, req.url, form)
-      send(res, status, JSON.stringify(body).replaceAll('https://gates.example', world.origin))
+      const headers = world.vector.unmarked ? {} : undefined
+      send(res, status, JSON.stringify(body).replaceAll('https://gates.example', world.origin), headers)
     }
 
     const handler = world.routes[req.url] ?? playVector
@@ -70,6 +71,7 @@ function respond(vector, url, form) {
     const record = { ...shared.records, ...vector.records, ...cached }[last]
     return record ? [200, record] : [404, { type: 'https://dcann.org/problems/not-found' }]
   }
+  if (vector.discovery) return [400, vector.discovery]
   if (path.startsWith('/.well-known/')) return [200, { ...shared.metadata[`/${last}`], ...vector.metadata }]
 
   const token = vector.tokens[`${path.replace('/dcann/token', '')} ${form.get('scope')}`]

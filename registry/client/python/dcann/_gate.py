@@ -37,7 +37,11 @@ class Gate:
 
         def attempt() -> None:
             reply = self._transport.send(deadline, "GET", address, {})
-            self._check_success(reply)
+            try:
+                self._check_success(reply)
+            except DcannError as error:  # this request names no grant that could have ended
+                check(not error.has_reason("revoked", "expired"), "wrong-gate", f"the provider runs no gate at {self.issuer}")
+                raise
             metadata = read_json(reply, "issuer")
             check_metadata(metadata, self.provider, self.issuer)
 
@@ -112,6 +116,10 @@ def time_of(reply: Reply) -> int | None:
 
 def rejection_reason(reply: Reply, problem: JSON) -> str | None:
     reason: str = problem.get("reason", "")
+
+    # A company deletes data on these words, and an API gateway may use them for its own credentials.
+    if reason in ("revoked", "expired") and not has_gate_headers(reply):
+        return None
     if reply.status >= 400 and is_label(reason):
         if "Dcann-Gate" in reply.headers or "error" in problem or str(problem.get("type")).endswith(reason):
             return reason

@@ -31,6 +31,7 @@ class Status:
 
 def status_of(deadline: Deadline, resolver: Resolver, vaults: Vaults, stored: JWS) -> Status:
     now = registry_time(deadline, resolver, stored.claims["grantee"]["id"])
+    vaults.check_own_key(deadline)
 
     # The passport comes first and gets half the time, since either its country or the vault can use up the deadline.
     passport_ended = passport_has_ended(deadline.half(), resolver, stored.claims["iss"])
@@ -41,8 +42,12 @@ def status_of(deadline: Deadline, resolver: Resolver, vaults: Vaults, stored: JW
     grant = describe(stored)
     is_from_gate = bool(outcome.problem)
     end = stored.claims["exp"] + EXPIRY_GRACE + (MAX_LIFE_DAYS * DAY if is_replaced else 0)
-    if is_from_gate and outcome.has_reason("revoked", "expired"):
-        return Status("ended", outcome.reason, grant)
+    successor_exp = outcome.problem.get("exp") if is_replaced else None  # only the gate knows it
+    exp = successor_exp if isinstance(successor_exp, int) else stored.claims["exp"]
+    if is_from_gate and outcome.has_reason("revoked"):
+        return Status("ended", "revoked", grant)
+    if is_from_gate and outcome.has_reason("expired") and now >= exp:
+        return Status("ended", "expired", grant)
     if now >= end:
         return Status("ended", "expired", grant)
     if passport_ended:

@@ -40,6 +40,14 @@ class Login:
     renew_at: float
 
 
+@dataclass(frozen=True)
+class Replacement:
+    """A gate's error document for a replaced grant, and whether its provider is inactive."""
+
+    problem: JSON
+    is_inactive: bool
+
+
 class Vaults:
     def __init__(self, identity: Identity, resolver: Resolver, transport: Transport) -> None:
         self._identity = identity
@@ -79,6 +87,18 @@ class Vaults:
         gate, token = self._token(deadline, provider, {"scope": "grantee"}, refuse_stale=False)
         return Login(gate, token["access_token"], requested_at + usable_life(token))
 
+    def check_own_key(self, deadline: Deadline) -> None:
+        """Fail if the company's record lacks its signing key.
+
+        No gate would name a successor then, so a renewed grant would seem to end with its first expiry. A closed company
+        has no keys, and its grants do end.
+        """
+        try:
+            self._identity.kid(deadline)
+        except DcannError as error:
+            if error.reason != "grantee-inactive":
+                raise
+
     def follow(self, deadline: Deadline, stored: JWS) -> Connection:
         """Connect to a stored grant, or to the grant that has replaced it."""
         outcome, is_replaced = self.try_follow(deadline, stored)
@@ -95,18 +115,24 @@ class Vaults:
         """Return the connection or the error of follow, and whether a gate has said that the grant was replaced."""
         address = GrantAddress(stored.claims["aud"], stored.name)
         replaced: list[str] = []
+        via_inactive = False
         try:
             while True:
                 outcome = self._reconnect(deadline, address, bool(replaced), stored, now)
                 if isinstance(outcome, Connection):
                     break
                 replaced.append(address.name)
-                address = checks.read_successor(outcome, len(replaced) - 1)
+                via_inactive = via_inactive or outcome.is_inactive
+                address = checks.read_successor(outcome.problem, len(replaced) - 1)
 
             if replaced:
                 checks.check_succeeds(outcome.grant.claims, stored.claims, replaced[-1])
             return outcome, bool(replaced)
         except DcannError as error:
+            # A gate does not return a grant that has ended, so nothing shows that it was this customer's.
+            if via_inactive and error.has_reason("revoked", "expired"):
+                message = "an inactive provider names a successor that has ended, and so cannot be verified"
+                return DcannError("provider-inactive", message), True
             return error, bool(replaced)
 
     def revoke(self, deadline: Deadline, grant: JWS) -> bool:
@@ -146,15 +172,16 @@ class Vaults:
 
     def _reconnect(
         self, deadline: Deadline, address: GrantAddress, is_new: bool, stored: JWS, now: float | None,
-    ) -> Connection | JSON:
+    ) -> Connection | Replacement:
         """As connect, but for a replaced grant return the gate's error document, also that of an inactive provider."""
         try:
             return self.connect(deadline, address, is_new, stored, now)
         except DcannError as error:
-            outcome = self._error_at_inactive(deadline, address) if error.reason == "provider-inactive" else error
+            is_inactive = error.reason == "provider-inactive"
+            outcome = self._error_at_inactive(deadline, address) if is_inactive else error
             if not outcome or outcome.reason != "replaced":
                 raise
-            return outcome.problem
+            return Replacement(outcome.problem, is_inactive)
 
     def _token(self, deadline: Deadline, provider: str, params: dict[str, str], refuse_stale: bool) -> tuple[Gate, JSON]:
         issuer = self._resolver.with_party(deadline, provider, checks.issuer_of, refuse_stale)

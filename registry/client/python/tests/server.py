@@ -54,13 +54,17 @@ class Handler(BaseHTTPRequestHandler):
             cached = {} if query == "consistency=linearizable" else vector.get("cached", {})
             record = (SHARED["records"] | vector.get("records", {}) | cached).get(last)
             return (200, record) if record else (404, {"type": "https://dcann.org/problems/not-found"})
+        if "discovery" in vector:
+            return 400, vector["discovery"]
+
+        headers = {} if vector.get("unmarked") else GATE
         if path.startswith("/.well-known/"):
-            return 200, SHARED["metadata"]["/" + last] | vector.get("metadata", {})
+            return 200, SHARED["metadata"]["/" + last] | vector.get("metadata", {}), headers
 
         token = vector["tokens"].get(path.removesuffix("/dcann/token") + " " + form.get("scope", [""])[0])
         if not token:
             return 404, {"reason": "not-found"}
-        return 400 if "error" in token else 200, token
+        return 400 if "error" in token else 200, token, headers
 
     def send(self, status, body, headers=GATE):
         text = body if isinstance(body, str) else json.dumps(body)

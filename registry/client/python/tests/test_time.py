@@ -103,7 +103,7 @@ class Clocks(ServerTest):
         def token(handler):
             times.append(JWS(handler.form["client_assertion"][0], "assertion", "invalid").claims["iat"] - self.now)
             response = handler.play(self.vector, handler.form) if abs(times[-1] - shift) <= 60 else (401, REFUSED)
-            handler.send(*response, GATE | {"Date": formatdate(self.now + shift, usegmt=True)})
+            handler.send(*response[:2], GATE | {"Date": formatdate(self.now + shift, usegmt=True)})
 
         self.routes[TOKEN] = token
         return times
@@ -127,7 +127,7 @@ class Clocks(ServerTest):
         def token(handler):
             is_allowed = can_log_in and handler.form["scope"] == ["grantee"]
             response = (200, {"access_token": "token", "expires_in": 300}) if is_allowed else (401, REFUSED)
-            handler.send(*response, GATE | {"Date": formatdate(expiry + 600, usegmt=True)})
+            handler.send(*response[:2], GATE | {"Date": formatdate(expiry + 600, usegmt=True)})
 
         self.routes[TOKEN] = token
         self.now = expiry - 1

@@ -792,6 +792,7 @@ components:
             versions have expired to make room.
         provider: {$ref: "#/components/schemas/ID", description: "For a replaced grant, the provider that has the replacement."}
         successor: {$ref: "#/components/schemas/Name", description: "For a replaced grant, the name of the replacement."}
+        exp: {type: integer, description: "For an expired grant, its expiry in seconds since 1970."}
         ended:
           type: boolean
           description: >-
@@ -809,6 +810,7 @@ components:
         retryAfter: {type: integer, description: The number of seconds to wait before retrying.}
         provider: {$ref: "#/components/schemas/ID", description: "For a replaced grant, the provider that has the replacement."}
         successor: {$ref: "#/components/schemas/Name", description: "For a replaced grant, the name of the replacement."}
+        exp: {type: integer, description: "For an expired grant, its expiry in seconds since 1970."}
     Reason:
       description: Why a request failed. Each reason always has the same HTTP status, except at the token endpoint.
       type: string
