@@ -48,18 +48,28 @@ var mutants = []mutant{
 	},
 }
 
-// overlay returns the flag with which go builds the mutant.
-func (m mutant) overlay(t *testing.T) string {
-	path, err := filepath.Abs("../../../" + m.file)
-	storagetest.Must(t, err)
-	source, err := os.ReadFile(path)
-	if err != nil || bytes.Count(source, []byte(m.function)) != 1 {
-		t.Fatalf("the mutation %q no longer applies (%v), want this line once in %s:\n%s", m.name, err, m.file, m.function)
+// patch adds code after a line of the product.
+type patch struct{ file, line, code string }
+
+func (m mutant) patch() patch { return patch{m.file, m.function, " return nil;"} }
+
+// overlay returns the flag with which go builds the product with patches.
+func overlay(t *testing.T, patches ...patch) string {
+	replaced := map[string]string{}
+	for _, p := range patches {
+		path, err := filepath.Abs("../../../" + p.file)
+		storagetest.Must(t, err)
+		source, err := os.ReadFile(path)
+		if err != nil || bytes.Count(source, []byte(p.line)) != 1 {
+			t.Fatalf("a patch no longer applies (%v), want this line once in %s:\n%s", err, p.file, p.line)
+		}
+
+		replaced[path] = filepath.Join(t.TempDir(), "patched.go")
+		storagetest.Must(t, os.WriteFile(replaced[path], bytes.Replace(source, []byte(p.line), []byte(p.line+p.code), 1), 0o600))
 	}
-	changed := filepath.Join(t.TempDir(), "mutant.go")
+
 	list := filepath.Join(t.TempDir(), "overlay.json")
-	storagetest.Must(t, os.WriteFile(changed, bytes.Replace(source, []byte(m.function), []byte(m.function+" return nil;"), 1), 0o600))
-	text, _ := json.Marshal(map[string]any{"Replace": map[string]string{path: changed}})
+	text, _ := json.Marshal(map[string]any{"Replace": replaced})
 	storagetest.Must(t, os.WriteFile(list, text, 0o600))
 	return "-overlay=" + list
 }
@@ -77,7 +87,7 @@ func TestCustody(t *testing.T) {
 	announceSeed(t)
 	program := os.Getenv("DCANN") // such as a release
 	if program == "" {
-		program = build(t)
+		program = build(t, overlay(t, settableClock))
 	}
 
 	r := newRun(t, program, storagetest.S3(t))
@@ -93,7 +103,7 @@ func TestMutantsAreCaught(t *testing.T) {
 	bucket := storagetest.S3(t)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
-			r := newRun(t, build(t, m.overlay(t)), bucket)
+			r := newRun(t, build(t, overlay(t, m.patch())), bucket)
 			switch failed := r.play(m.scenes); {
 			case failed == nil:
 				t.Fatal(r.report(&failure{"the run has not noticed the mutation", "expected: " + string(m.reason)}))
@@ -115,6 +125,7 @@ func build(t *testing.T, flags ...string) (program string) {
 // TestMutationsApply fails as soon as a function that a mutant disables is renamed or removed.
 func TestMutationsApply(t *testing.T) {
 	for _, m := range mutants {
-		m.overlay(t)
+		overlay(t, m.patch())
 	}
+	overlay(t, settableClock)
 }

@@ -23,6 +23,8 @@ const (
 	falseDamage   reason = "a whole file was reported as damaged"
 	readRevoked   reason = "a read followed an answered revocation"
 	readAfterLoss reason = "a read followed an answered revocation that the store had lost"
+	lostByClock   reason = "a wrong clock has ended a grant, or lost a receipt or a deleted file"
+	notErased     reason = "an erased customer's file is still stored"
 	stuck         reason = "the run cannot go on"
 )
 

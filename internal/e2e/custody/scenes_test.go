@@ -56,6 +56,9 @@ func (r *run) scenes() []scene {
 				[]string{"a flipped bit", "a cut blob", "a missing blob", "a file reported as damaged at " + v.name},
 			})
 		}
+		if v.blobs != nil && os.Getenv("DCANN") == "" { // another program has no settable clock
+			all = append(all, scene{"the clock jumps at " + v.name, func() { r.jumpClock(v) }, []string{"a clock jump"}})
+		}
 		all = append(all, lose)
 	}
 

@@ -134,12 +134,12 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 }
 
 // DropInvitation permanently invalidates a code, and deletes its profile.
-func DropInvitation(t *rows.Txn, hash string, now time.Time) {
+func DropInvitation(t *rows.Txn, hash string) {
 	t.Lock(registry.ID(rows.PrefixInvitation + hash))
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
 	t.Delete(rows.PrefixInvitationID + invitationID(hash))
-	journal.QueueEntry(t, now, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash)})
+	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash)})
 }
 
 // Invitations keeps the invitations, and admits new customers.
@@ -196,7 +196,7 @@ func (is *Invitations) Cancel(ctx context.Context, id string) error {
 				"block or erase that customer instead", row.By)
 		}
 
-		DropInvitation(t, hash, is.Now())
+		DropInvitation(t, hash)
 		return nil
 	})
 }

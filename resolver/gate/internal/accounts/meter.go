@@ -121,9 +121,15 @@ func (m *Meter) Pass() passes.Pass {
 // NewMonth returns the current month, or "" if its pass has finished.
 func (m *Meter) NewMonth(ctx context.Context) (string, error) {
 	var begun string
-	month := m.now().UTC().Format(MonthLayout)
-	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil || begun >= month {
+	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil {
 		return "", err
+	}
+
+	// Another gate's clock may have reached the next month. A month beyond that comes from a wrong clock.
+	now := m.now().UTC()
+	month := now.Format(MonthLayout)
+	if begun == month || begun == now.Add(24*time.Hour).Format(MonthLayout) {
+		return "", nil
 	}
 	return month, nil
 }

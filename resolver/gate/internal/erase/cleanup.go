@@ -165,7 +165,7 @@ func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after
 			err := c.Store.Update(ctx, row.By, func(t *rows.Txn) error {
 				rejoined := t.Account(row.By).Customer && row.Redeemed > erased[rows.PassportAlias(row.By)]
 				if !rejoined {
-					accounts.DropInvitation(t, e.Key, c.Now())
+					accounts.DropInvitation(t, e.Key)
 				}
 				return nil
 			})

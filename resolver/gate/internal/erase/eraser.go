@@ -67,7 +67,9 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		a.Counter = counter
 		a.BlockAct = counter
 		t.PutAccount(passport, a)
-		t.Schedule(now.Add(10*time.Minute), rows.JobErase, string(passport)) // resumes the erase after a failure
+
+		// This job resumes the erase after a failure. A clock that is ahead must not put it off.
+		t.Schedule(er.Provider.EarliestNow().Add(10*time.Minute), rows.JobErase, string(passport))
 		return nil
 	})
 }
@@ -86,6 +88,9 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	}
 
 	if err := er.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+		return err
+	}
+	if err := er.Grants.StopLeftBehind(ctx, passport); err != nil {
 		return err
 	}
 	const anyPlace = ""

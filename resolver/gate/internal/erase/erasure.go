@@ -101,7 +101,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 	}
 
 	for _, d := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+holderKey, "", rows.PageSize) {
-		t.Schedule(e.now(), rows.JobDeleteBlob, d.Value.File.Blob)
+		t.Schedule(rows.AtOnce, rows.JobDeleteBlob, d.Value.File.Blob)
 	}
 	for _, prefix := range []string{rows.PrefixTrash, rows.PrefixDamage + rows.PrefixTrash, rows.PrefixHolderPlace} {
 		if t.DeleteBatch(prefix + holderKey) {
@@ -139,7 +139,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 
 	if row.IsLive() {
 		journal.ApplyEnding(t, journal.Ending{Grant: name}, &row)
-		t.Schedule(e.now(), rows.JobReceipt, key) // signs the receipt of the revocation
+		t.Schedule(rows.AtOnce, rows.JobReceipt, key) // signs the receipt of the revocation
 	}
 
 	t.DeleteBatch(rows.PrefixGrant + key + "/") // the access counts

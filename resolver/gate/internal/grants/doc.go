@@ -4,6 +4,7 @@
 // A file uses only what is declared on its own line and on later lines:
 //
 //	retention.go         Retention: removes old grants
+//	left.go              Set: the grants of a holder who has left
 //	grants.go revoke.go  Set: deposits and revocations
 //	access.go            Checker: gathers the facts for grant.Check
 //	receipts.go          Receipts: signs and lists receipts

@@ -22,8 +22,8 @@ import (
 // when retention is to look at that grant again.
 type Retention struct {
 	Store rows.Store
-	Now   func() time.Time
-	Keep  time.Duration // gate.Config.KeepGrants
+	Now   func() time.Time // parties.Provider.EarliestNow
+	Keep  time.Duration    // gate.Config.KeepGrants
 }
 
 // retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its

@@ -24,6 +24,7 @@ import (
 // Entry records an operation that takes access away, or undoes such an operation. Its text is one of:
 //
 //	<grant> [<provider> <successor>]
+//	cancel 0 <grant> - strand-gone
 //	<kind> <counter> <subject> <name> <version>
 //
 // A dash stands for an empty field. A later release may add kinds, which an earlier release refuses to replay. Passports and
@@ -61,9 +62,16 @@ type Ending struct {
 	Grant     grant.Name
 	Provider  registry.ID
 	Successor grant.Name
+
+	// StrandGone says that the grant only stops working here, because its holder has left. It gets no receipt, and can
+	// still be revoked or replaced. Release 0.19.0 takes its entry for that of an unknown invitation, and skips it.
+	StrandGone bool
 }
 
 func (e Entry) String() string {
+	if e.Ending.StrandGone {
+		return Entry{Kind: EntryCancel, Subject: string(e.Ending.Grant), Version: string(grant.StrandGone)}.String()
+	}
 	if e.Kind == EntryEndGrant {
 		return strings.TrimSpace(fmt.Sprintf("%s %s %s", e.Ending.Grant, e.Ending.Provider, e.Ending.Successor))
 	}
@@ -79,7 +87,9 @@ func ParseEntry(f []string) (Entry, error) {
 	case len(f) == 1: // a revocation
 		return Entry{Ending: Ending{Grant: grant.Name(f[0])}}, nil
 	case len(f) == 3: // a replacement
-		return Entry{Ending: Ending{grant.Name(f[0]), registry.ID(f[1]), grant.Name(f[2])}}, nil
+		return Entry{Ending: Ending{Grant: grant.Name(f[0]), Provider: registry.ID(f[1]), Successor: grant.Name(f[2])}}, nil
+	case len(f) == 5 && EntryKind(f[0]) == EntryCancel && grant.Reason(f[4]) == grant.StrandGone:
+		return Entry{Ending: Ending{Grant: grant.Name(f[2]), StrandGone: true}}, nil
 	case len(f) == 5 && slices.Contains(kinds, EntryKind(f[0])):
 		if n, err := strconv.ParseInt(f[1], 10, 64); err == nil {
 			return Entry{Kind: EntryKind(f[0]), Counter: n, Subject: f[2],
@@ -113,7 +123,7 @@ func RecordEntry(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 
 	if e.Kind != EntryEndGrant {
 		e.Counter = NextCounter(t, holder, now)
 	}
-	QueueEntry(t, now, e)
+	QueueEntry(t, e)
 	return e.Counter
 }
 
@@ -125,13 +135,13 @@ type Collector interface {
 
 // QueueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
 // nothing at a gate without a journal, where the transaction is not a Collector.
-func QueueEntry(t *rows.Txn, now time.Time, e Entry) {
+func QueueEntry(t *rows.Txn, e Entry) {
 	tx, ok := t.Underlying().(Collector)
 	if !ok {
 		return
 	}
 
 	// This scheduled job appends the entry after a crash, or if the journal cannot be written now.
-	key := t.Schedule(now, rows.JobJournal, e.String())
+	key := t.Schedule(rows.AtOnce, rows.JobJournal, e.String())
 	tx.Collect(e.String(), key)
 }

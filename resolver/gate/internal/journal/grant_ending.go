@@ -2,7 +2,6 @@ package journal
 
 import (
 	"context"
-	"time"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -14,6 +13,9 @@ import (
 // ApplyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
 func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
+	if ending.StrandGone {
+		d.Stopped = grant.StrandGone
+	}
 	if ending.Successor != "" {
 		d.Stopped = grant.Replaced
 		d.Provider = ending.Provider
@@ -22,9 +24,17 @@ func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
 	return d
 }
 
-// ApplyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
+// Changes reports whether the ending still applies to a grant.
+func (ending Ending) Changes(row *rows.Grant) bool {
+	if ending.StrandGone {
+		return row.IsLive()
+	}
+	return !row.Ended()
+}
+
+// ApplyEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
 func ApplyEnding(t *rows.Txn, ending Ending, row *rows.Grant) {
-	if !row.Ended() {
+	if ending.Changes(row) {
 		ReleaseGrant(t, ending.Grant, row)
 		row.Deposit = ending.ApplyTo(row.Deposit)
 	}
@@ -56,21 +66,21 @@ func ReleaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
 func ReplayEnding(ctx context.Context, s rows.Store, ending Ending) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)
-	if _, err := s.Read(ctx, key, &row); err != nil || row.Ended() {
+	if _, err := s.Read(ctx, key, &row); err != nil || !ending.Changes(&row) {
 		return false, err
 	}
 
 	err := s.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		known := t.Get(key, &row)
-		changed = !row.Ended()
+		changed = ending.Changes(&row)
 		if !changed {
 			return nil
 		}
 
 		ApplyEnding(t, ending, &row)
 		t.Put(key, row)
-		if known {
-			t.Schedule(time.Unix(1, 0), rows.JobReceipt, string(ending.Grant)) // due at once
+		if known && row.Ended() {
+			t.Schedule(rows.AtOnce, rows.JobReceipt, string(ending.Grant))
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -39,6 +40,8 @@ type Sweeper struct {
 	Cleanup   *erase.Cleanup
 	Retention *grants.Retention
 	Now       func() time.Time
+
+	failedAt sync.Map // key of a job -> the time.Time of its last failure. The job stays due, so no clock dates its retry
 }
 
 // retryJobAfter is the pause before a failed job runs again. A receipt does not wait for it.
@@ -46,6 +49,8 @@ const retryJobAfter = 10 * time.Minute
 
 // Sweep runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *Sweeper) Sweep(ctx context.Context) error {
+	_, _ = m.Provider.Record(ctx) // without a new proof, some jobs just wait
+
 	month, err := m.Meter.NewMonth(ctx)
 	if month != "" {
 		err = passes.RunStages(ctx, m.Meter.Stages(month))
@@ -66,7 +71,8 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 func (m *Sweeper) Passes() []passes.Pass {
 	expiry := passes.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []passes.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last passes.Row) (string, error) {
-		if today := m.Now().UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal {
+		now := m.Provider.EarliestNow()
+		if today := now.UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal && now.After(rows.AtOnce) {
 			return today, nil
 		}
 		return "", nil
@@ -85,6 +91,8 @@ func (m *Sweeper) DropAssertions(ctx context.Context) error {
 
 // RunJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
 func (m *Sweeper) RunJobs(ctx context.Context) error {
+	m.forgetOldFailures()
+
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
 	run := &sweepRun{failure: m.Meter.Save(ctx), unsigned: map[string]bool{}}
 
@@ -96,6 +104,16 @@ func (m *Sweeper) RunJobs(ctx context.Context) error {
 		}
 		if ran == 0 {
 			return run.failure
+		}
+	}
+}
+
+// forgetOldFailures lets the jobs run again whose pause is over, or whose failure seems to lie far in the future.
+func (m *Sweeper) forgetOldFailures() {
+	now := m.Now()
+	for key, at := range m.failedAt.Range {
+		if now.Sub(at.(time.Time)).Abs() >= retryJobAfter {
+			m.failedAt.Delete(key)
 		}
 	}
 }
@@ -115,7 +133,7 @@ func (m *Sweeper) FlushJournal(ctx context.Context) error {
 		if err := m.Journal.Append(j.Subject); err != nil {
 			return err
 		}
-		return m.finishJob(ctx, j, nil)
+		return m.finishJob(ctx, j)
 	})
 	return rows.IgnoreStop(err)
 }
@@ -125,23 +143,27 @@ type sweepRun struct {
 	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
 	failure      error // the error of the last job that failed
 
-	unsigned map[string]bool // by key, the receipts that have failed. Their jobs stay due, since a grantee waits for each
+	unsigned map[string]bool // by key, the receipts that have failed. The next sweep retries them, since a grantee waits for each
 }
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
 // store. A job's own failure goes to run.failure.
 func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
+	provedDue := rows.TimeKey(m.Provider.EarliestNow())
 	filesOnHold := m.Deleter.Hold(ctx) != nil // Ready says why
 	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
 			return rows.ErrStopIteration // keys sort by time
 		}
+		if j.Kind.Destroys() && j.Due > provedDue {
+			return nil
+		}
 		if j.Kind == rows.JobPurge && run.purgesOnHold {
 			return nil
 		}
-		if run.unsigned[j.Key] {
+		if _, paused := m.failedAt.Load(j.Key); paused || run.unsigned[j.Key] {
 			return nil
 		}
 		if filesOnHold && m.deletesFiles(j.Kind) {
@@ -159,14 +181,17 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 		}
 
 		ran++
-		if jobErr != nil {
-			run.failure = fmt.Errorf("%s: %w", j.Kind, jobErr)
+		if jobErr == nil {
+			return m.finishJob(ctx, j)
 		}
-		if jobErr != nil && j.Kind == rows.JobReceipt {
+
+		run.failure = fmt.Errorf("%s: %w", j.Kind, jobErr)
+		if j.Kind == rows.JobReceipt {
 			run.unsigned[j.Key] = true
-			return nil
+		} else {
+			m.failedAt.Store(j.Key, m.Now())
 		}
-		return m.finishJob(ctx, j, jobErr)
+		return nil
 	})
 	return ran, rows.IgnoreStop(err)
 }
@@ -179,13 +204,10 @@ func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
 	return kind == rows.JobErase || kind == rows.JobDropUnused // which lists a folder, and so removes old scratch files
 }
 
-// finishJob deletes a job that has run, and schedules it again if it failed with jobErr.
-func (m *Sweeper) finishJob(ctx context.Context, j rows.Job, jobErr error) error {
+// finishJob deletes a job that has run.
+func (m *Sweeper) finishJob(ctx context.Context, j rows.Job) error {
 	return m.Store.Update(ctx, registry.ID(rows.PrefixJob), func(t *rows.Txn) error {
 		t.Delete(rows.PrefixJob + j.Key)
-		if jobErr != nil {
-			t.Schedule(m.Now().Add(retryJobAfter), j.Kind, j.Subject)
-		}
 		return nil
 	})
 }
@@ -255,7 +277,7 @@ func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waitin
 func (m *Sweeper) dropExpired(prefix string) passes.Stage {
 	return passes.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
-		cutoff := m.Now().Add(-grant.ClockSkew).Unix()
+		cutoff := m.Provider.EarliestNow().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {
 			var until int64
 			if rows.DecodeRow("", e.Value, &until) == nil && until < cutoff {

@@ -60,6 +60,30 @@ func (pv *Provider) ResumeIdentity(last rows.Identity) {
 // LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
 func (pv *Provider) LastRecord() *Resolved { return pv.lastProved.Load() }
 
+// EarliestNow returns the earlier of the gate's clock and the time of the provider's last proof, or rows.AtOnce before
+// the first proof. Whatever is destroyed when its time has come goes by this time, so one wrong clock destroys nothing.
+// It does not wait for a registry.
+func (pv *Provider) EarliestNow() time.Time {
+	p := pv.LastRecord()
+	if p == nil || p.asOf.IsZero() {
+		return rows.AtOnce
+	}
+	if now := pv.Now(); now.Before(p.asOf) {
+		return now
+	}
+	return p.asOf
+}
+
+// LatestNow returns the later of those two times. A period in the trash starts then, so a clock that is behind does not
+// shorten it.
+func (pv *Provider) LatestNow() time.Time {
+	now := pv.Now()
+	if p := pv.LastRecord(); p != nil && p.asOf.After(now) {
+		return p.asOf
+	}
+	return now
+}
+
 // RequireIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
 func (pv *Provider) RequireIdentity(ctx context.Context) error {
 	if _, err := pv.Record(ctx); pv.Identity() == nil {

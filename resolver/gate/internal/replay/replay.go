@@ -175,7 +175,7 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 func (r *Replayer) cancel(ctx context.Context, key, hash string) error {
 	return r.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
 		if t.Get(key, new(rows.Raw)) {
-			accounts.DropInvitation(t, hash, r.now())
+			accounts.DropInvitation(t, hash)
 			r.Others++
 		}
 		return nil

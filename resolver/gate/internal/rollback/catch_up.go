@@ -3,7 +3,6 @@ package rollback
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -82,15 +81,9 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 		}
 
 		// After a crash, the entries since the last heartbeat still have the jobs that were committed with their changes.
-		var heartbeat int64
-		t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &heartbeat)
-		last := time.Unix(heartbeat, 0)
-		from := rows.TimeKey(last.Add(-time.Minute))
-		to := rows.TimeKey(last.Add(time.Minute))
-		for _, e := range rows.ScanBelow[rows.Raw](t, rows.PrefixJob, from, to, 100*rows.PageSize) {
-			if j := rows.ParseJob(e.Key); j.Kind == rows.JobJournal {
-				stored[j.Subject] = true
-			}
+		jobs := rows.PrefixJob + rows.TimeKey(rows.AtOnce) + "/" + string(rows.JobJournal) + "/"
+		for _, e := range rows.Scan[rows.Raw](t, jobs, "", 100*rows.PageSize) {
+			stored[e.Key] = true
 		}
 		return nil
 	})

@@ -47,6 +47,15 @@ func ParseJob(key string) Job {
 	return Job{Key: key, Due: when, Kind: JobKind(kind), Subject: subject}
 }
 
+// AtOnce is the due time of a job that need not wait. Unlike the current time, it is still due after a clock that was
+// ahead has been corrected.
+var AtOnce = time.Unix(1, 0)
+
+// Destroys reports whether a job of this kind ends or deletes something because its time has come.
+func (k JobKind) Destroys() bool {
+	return k == JobExpire || k == JobPurge || k == JobDropUnused || k == JobDeleteBlob
+}
+
 // Schedule adds a job that is due at a time, and returns the key of its row.
 func (t *Txn) Schedule(at time.Time, kind JobKind, subject string) string {
 	key := PrefixJob + TimeKey(at) + "/" + string(kind) + "/" + subject

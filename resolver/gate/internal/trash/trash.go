@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -28,6 +29,8 @@ type Bin struct {
 	Store rows.Store
 	Now   func() time.Time
 
+	Provider *parties.Provider // has the registry's time; nil in a replay, which calls no Purge
+
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
@@ -36,6 +39,9 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id str
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
 	key := string(p.Holder) + "/" + id
+	if tr.Provider != nil {
+		now = tr.Provider.LatestNow()
+	}
 	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
 	t.Schedule(now.Add(accounts.KeepDeleted), rows.JobPurge, key)
 	return id
@@ -231,8 +237,8 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
-	holdEnds := time.Unix(rollback.ReadHistory(t).PurgeHoldStart(), 0).Add(accounts.KeepDeleted)
-	if tr.Now().Before(holdEnds) {
+	holdStart := rollback.ReadHistory(t).PurgeHoldStart()
+	if holdStart != 0 && tr.Provider.EarliestNow().Before(time.Unix(holdStart, 0).Add(accounts.KeepDeleted)) {
 		return false, ErrPurgeOnHold
 	}
 
@@ -260,7 +266,7 @@ func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
 	a := t.Account(holder)
 	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
 	t.PutAccount(holder, a)
-	t.Schedule(tr.Now(), rows.JobDeleteBlob, f.Blob)
+	t.Schedule(rows.AtOnce, rows.JobDeleteBlob, f.Blob)
 }
 
 // DropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
@@ -277,7 +283,7 @@ func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	var dropped, change rows.Usage
 	for _, e := range batch {
 		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
-		t.Schedule(tr.Now(), rows.JobDeleteBlob, e.Value.Blob)
+		t.Schedule(rows.AtOnce, rows.JobDeleteBlob, e.Value.Blob)
 		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 

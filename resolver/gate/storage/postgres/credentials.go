@@ -61,5 +61,6 @@ func (c *credentials) explain(err error) error {
 		return fmt.Errorf("%w: PGPASSFILE cannot be read: %v", err, unreadable)
 	}
 	file.Close()
-	return fmt.Errorf("%w: check this server's line in %s, which counts unless PGPASSWORD or the URL has a password", err, path)
+	return fmt.Errorf("%w: check the line for the URL's first host in %s, which counts for all hosts "+
+		"unless PGPASSWORD or the URL has a password", err, path)
 }

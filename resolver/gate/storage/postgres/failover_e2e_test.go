@@ -4,6 +4,7 @@ package postgres
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	neturl "net/url"
@@ -143,6 +144,16 @@ func TestFailover(t *testing.T) {
 	must(t, storagetest.Put(t.Context(), direct, "kept", "v"))
 	pair.Lag(t)
 	must(t, storagetest.Put(t.Context(), pooled, "lost", "v"))
+
+	// Check warns while commits would wait for the absent standby.
+	storagetest.Set(t, pair.Primary.URL(), "synchronous_standby_names", "*")
+	testkit.Until(t, func() error {
+		warnings, err := plain.Check(t.Context())
+		if len(warnings) != 1 || !strings.Contains(warnings[0], "none is connected") {
+			return fmt.Errorf("Check = %q, %v; want a warning that no standby is connected", warnings, err)
+		}
+		return nil
+	})
 
 	// The old primary is demoted, and keeps its connections.
 	epochs := map[*Store]uint64{direct: direct.Epoch(), pooled: pooled.Epoch()}

@@ -137,17 +137,26 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 // Epoch implements storage.Reconnector.
 func (s *Store) Epoch() uint64 { return s.pool.epoch.Load() }
 
-// Check implements storage.Checker. It warns if the server has standbys, but commits do not wait for any of them.
+// Check implements storage.Checker. It warns if the server has standbys, but commits do not wait for any of them, and if
+// commits wait for a standby, but none is connected.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	// Any user may read these columns. The test of datid excludes logical subscribers, which are connected to a database.
-	const query = `select (current_setting('synchronous_standby_names') = '' or current_setting('synchronous_commit') = 'local')
-		and exists (select from pg_stat_replication r join pg_stat_activity a using (pid)
-			where a.datid is null and r.application_name not in ('pg_basebackup', 'pg_receivewal'))`
-	var asynchronous bool
-	if err := (&session{ctx: ctx, pool: s.pool}).selectOne(query, &asynchronous); err != nil {
+	const query = `select case
+		when current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'local' then
+			case when exists (select from pg_stat_replication) then '' else 'waiting' end
+		when exists (select from pg_stat_replication r join pg_stat_activity a using (pid)
+			where a.datid is null and r.application_name not in ('pg_basebackup', 'pg_receivewal')) then 'asynchronous'
+		else '' end`
+	var replication string
+	if err := (&session{ctx: ctx, pool: s.pool}).selectOne(query, &replication); err != nil {
 		return nil, wrapError("look for standbys", err)
 	}
-	if asynchronous {
+
+	switch replication {
+	case "waiting":
+		warnings = append(warnings, "PostgreSQL waits for a synchronous standby, but none is connected, so writes time out: "+
+			"start the standby, or clear synchronous_standby_names")
+	case "asynchronous":
 		warnings = append(warnings, "PostgreSQL's standbys are asynchronous, so a failover can lose the latest files and revocations: "+
 			"set synchronous_standby_names, and synchronous_commit to on")
 	}
