@@ -34,3 +34,8 @@ func (w *World) Restore(backup *rogue.Registry) {
 func (r *Record) UpdateBy(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record}) })
 }
+
+// DeactivateBy is Deactivate with another rotation key than the first, so that the first can undo it.
+func (r *Record) DeactivateBy(key jws.PrivateKey) {
+	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Deactivate, ID: r.ID}) })
+}

@@ -398,7 +398,7 @@ components:
           $ref: "#/components/schemas/Time"
           description: >-
             The deadline for deleting all data that you read under this permission. A suspended permission has a deadline only
-            while the customer's passport is closed.
+            once the customer's passport is closed permanently.
     Record:
       type: object
       additionalProperties: true

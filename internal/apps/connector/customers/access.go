@@ -1,6 +1,7 @@
 package customers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -43,7 +44,7 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
 	if a == nil {
-		a, refusal = s.company.Resume(ctx, p.stub())
+		a, refusal = s.company.Resume(ctx, p.stored())
 	} else {
 		_, refusal = a.TokenSource(ctx).Token()
 	}
@@ -61,14 +62,14 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 // customers in use. For an active permission it also skips the lookup of the holder, because registry events report
 // the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
-	g := p.stub()
+	g := p.stored()
 	cached := s.accesses.get(p.Grant)
 	if cached != nil {
 		g = cached.Grant() // reads need the whole grant
 	}
 
 	resume := s.company.Resume
-	if p.State == Active {
+	if p.State == Active && !p.lacksText() {
 		resume = s.company.ResumeVerified
 	}
 	a, refusal := resume(ctx, g)
@@ -91,14 +92,14 @@ func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access
 	switch why := grant.ReasonOf(refusal); {
 	case refusal == nil:
 		g := a.Grant()
-		if g.Name == p.Grant && p.State == Active {
+		if g.Name == p.Grant && p.State == Active && !p.lacksText() {
 			return nil
 		}
 		note = func(c *account, p *Permission) { c.saw(p, g) }
 	case why == grant.Revoked:
 		note = func(c *account, p *Permission) { c.end(p, Revoked, "", c.t.now) }
 	case why == grant.Expired:
-		note = func(c *account, p *Permission) { c.end(p, Expired, "", p.Expires()) }
+		return cmp.Or(s.checkExpiry(ctx, p), refusal)
 	case Passing(refusal):
 		return refusal
 	default:
@@ -164,7 +165,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 			}
 
 			for _, permission := range p.live {
-				released[permission.ref()] = permission.stub()
+				released[permission.ref()] = permission.stored()
 			}
 			fn(p, c)
 			for _, ref := range p.held() {

@@ -1,6 +1,7 @@
 package customers
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"slices"
@@ -80,7 +81,8 @@ func (c *Customer) find(match func(*Permission) bool) *Permission {
 // State says whether a permission can be used.
 type State string
 
-// The states. A suspended permission can become active again, and a successor can revive an expired one.
+// The states. A suspended permission can become active again, and an expired one only if a successor from before its
+// expiry turns up.
 const (
 	Active    State = "active"
 	Suspended State = "suspended"
@@ -109,12 +111,20 @@ type Permission struct {
 	Content grant.Content    `json:"content"`         // the grant's content, without Links
 	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of link in the grant; Access.Grant has their claims
 
+	// Text is the signed grant, with which a vault that has lost the grant can report its revocation. It is empty if the grant
+	// shows links, whose claims the store must not hold, and in rows from before 0.20.0.
+	Text string `json:"text,omitzero"`
+
 	Granted time.Time `json:"granted"`
 	Ended   time.Time `json:"ended,omitzero"`
-	Closed  time.Time `json:"closed,omitzero"` // when the registry proved that the passport had ended; the holder may undo that
+	Closed  time.Time `json:"closed,omitzero"` // when the registry proved that the passport had ended
+
+	// Inactive is when the registry proved that the passport was absent, or deactivated in a way that can still be undone.
+	Inactive time.Time `json:"inactive,omitzero"`
 
 	Warned  bool      `json:"warned,omitzero"`  // the event "expiring" was raised for this grant
-	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks whether it is still suspended
+	Overdue bool      `json:"overdue,omitzero"` // the expiry has passed by the connector's clock, and jobs wait for its confirmation
+	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks whether it is still suspended or overdue
 }
 
 // Expires returns the expiry time of the current grant.
@@ -142,16 +152,38 @@ func (p *Permission) hold(g *grant.Grant) {
 	for _, link := range g.Shown() {
 		p.Links = append(p.Links, link.Kind)
 	}
+	p.keepText(g)
 	p.State = Active
 	p.Reason = ""
+	p.Overdue = false
 	p.Ended = time.Time{}
 	p.Warned = false
 	p.Recheck = time.Time{}
 	p.Closed = time.Time{}
+	p.Inactive = time.Time{}
 }
 
-// stub returns a partial grant that is sufficient for package company, which fetches the signed grant from the vault.
-func (p *Permission) stub() *grant.Grant { return &grant.Grant{Name: p.Grant, Content: p.Content} }
+// inactiveSince returns when the registry proved that the passport was not active, or zero.
+func (p *Permission) inactiveSince() time.Time { return cmp.Or(p.Inactive, p.Closed) }
+
+// keepText stores the text of g, the current grant.
+func (p *Permission) keepText(g *grant.Grant) {
+	p.Text = ""
+	if len(p.Links) == 0 {
+		p.Text = g.Text()
+	}
+}
+
+// lacksText reports whether an earlier release has stored the permission without the text that it could have.
+func (p *Permission) lacksText() bool { return p.Text == "" && len(p.Links) == 0 }
+
+// stored returns the current grant. Without Text it is partial, and package company fetches the rest from the vault.
+func (p *Permission) stored() *grant.Grant {
+	if g, err := grant.Parse(p.Text); err == nil {
+		return g
+	}
+	return &grant.Grant{Name: p.Grant, Content: p.Content}
+}
 
 func (p *Permission) ref() Ref { return Ref{p.Content.Aud, p.Grant} }
 
@@ -166,6 +198,9 @@ type Ref struct {
 // current one. All grants in a succession share one nonce.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
+	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // the expiry is final
+		return false
+	}
 	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && p.resembles(g)
 }
 

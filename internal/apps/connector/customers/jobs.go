@@ -136,9 +136,14 @@ func (q Jobs) Due(ctx context.Context, lane string, limit int) (due []Job, _ err
 	return due, err
 }
 
+// longestWait is more than any pause between two checks of a grant.
+const longestWait = 48 * time.Hour
+
 func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
-		if !r.value.Due.After(t.now) {
+		// No job but a timer or a passport's check waits that long, unless a clock that was ahead has dated it.
+		misdated := r.value.Kind != Timer && r.value.Kind != CheckPassport && r.value.Due.Sub(t.now) > longestWait
+		if !r.value.Due.After(t.now) || misdated {
 			due = append(due, r.value)
 		}
 	}
@@ -223,6 +228,10 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 	held, err := q.holding(ctx, j.Ref())
 	if err != nil || held == nil {
 		return err
+	}
+
+	if held.Overdue {
+		return q.store.checkExpiry(ctx, held)
 	}
 
 	if j.Routine() {
@@ -366,10 +375,17 @@ func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ erro
 	return passport, err
 }
 
+// Holder is what a proof says about a customer's passport.
+type Holder struct {
+	grant.Party
+	Ended   bool      // it is erased, or its deactivation is final
+	FinalAt time.Time // when its deactivation becomes final, if it can still be undone
+}
+
 // SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport
 // has ended. holder must come from a proof fetched after the time asked. A later sign-in may use a key that is newer than
 // that proof, so it is kept and checked by another job.
-func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time.Time) error {
+func (q Jobs) SignOut(ctx context.Context, j Job, holder Holder, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
 		before := len(c.SignIns)
@@ -377,7 +393,15 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time
 		if len(c.SignIns) < before {
 			c.raise(EventSignedOut, nil)
 		}
-		c.passportEnded(holder.Record == nil, asked)
+
+		c.applyPassport(holder, asked)
+		if !holder.FinalAt.IsZero() { // the end of that period raises no event at the registry
+			due := holder.FinalAt
+			if !due.After(c.t.now) {
+				due = c.t.now.Truncate(time.Minute).Add(time.Minute)
+			}
+			c.t.schedule(passportJob(CheckPassport, c.Passport, due))
+		}
 		if slices.ContainsFunc(c.SignIns, gone) {
 			c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(time.Second)))
 		}

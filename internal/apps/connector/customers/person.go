@@ -147,7 +147,7 @@ func (p *person) join(application string) *account {
 func (p *person) timer() (next time.Time) {
 	for _, c := range p.accounts {
 		for i := range c.Permissions {
-			if due := c.due(&c.Permissions[i]); next.IsZero() || due.Before(next) {
+			if due := c.due(&c.Permissions[i]); !due.IsZero() && (next.IsZero() || due.Before(next)) {
 				next = due
 			}
 		}
@@ -155,27 +155,31 @@ func (p *person) timer() (next time.Time) {
 	return next
 }
 
+// due returns when age has work to do for a permission, or zero.
 func (c *account) due(p *Permission) time.Time {
 	switch {
 	case p.State.Ended():
 		return p.DeleteBy().Add(c.t.options.Keep)
+	case p.Overdue:
+		return time.Time{}
 	case p.Warned:
 		return p.Expires()
 	}
 	return p.Expires().Add(-min(warning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
 }
 
-// age applies time-based changes to the customer's permissions. It warns about upcoming expiries, ends expired
-// permissions, and drops those that ended long ago.
+// age applies time-based changes to the customer's permissions. It warns about upcoming expiries, has overdue
+// permissions checked (expiry.go), and drops those that ended long ago.
 func (c *account) age() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
-		case p.State.Ended() || c.due(p).After(c.t.now):
+		case p.State.Ended() || p.Overdue || c.due(p).After(c.t.now):
 		case p.Expires().After(c.t.now):
 			p.Warned = true
 			c.raise(EventExpiring, p)
 		default:
-			c.end(p, Expired, "", p.Expires())
+			p.Overdue = true
+			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now))
 		}
 	}
 	old := func(p Permission) bool { return p.State.Ended() && !c.due(&p).After(c.t.now) }
@@ -243,11 +247,15 @@ func (c *account) succeed(g *grant.Grant) bool {
 
 // saw records that a vault has issued a token for the verified grant g.
 func (c *account) saw(p *Permission, g *grant.Grant) {
+	if p.Grant == g.Name && !p.State.Ended() && p.lacksText() {
+		p.keepText(g)
+	}
+
 	switch {
 	case p.State != Revoked && p.precedes(g):
 		p.hold(g)
 		c.raise(EventReplaced, p)
-	case !p.Closed.IsZero(): // the gate may lag behind the registry, which is authoritative
+	case !p.inactiveSince().IsZero(): // the gate may lag behind the registry, which is authoritative
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	case p.State == Suspended && p.Grant == g.Name:
 		p.State = Active
@@ -265,12 +273,13 @@ func (c *account) changed(p *Permission) {
 // suspend records a rejection that may be temporary. The grant is checked again after an hour, and then daily
 // while the reason stays the same.
 func (c *account) suspend(p *Permission, why grant.Reason) {
-	if closed := !p.Closed.IsZero(); closed != (why == grant.PassportInactive) { // the gate disagrees with the stored state, so ask the registry
+	inactive := !p.inactiveSince().IsZero()
+	if inactive != (why == grant.PassportInactive) { // the gate disagrees with the stored state, so ask the registry
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	}
 
 	wait := 24 * time.Hour
-	if p.Closed.IsZero() && (p.State != Suspended || p.Reason != why) {
+	if !inactive && (p.State != Suspended || p.Reason != why) {
 		p.State = Suspended
 		p.Reason = why
 		wait = time.Hour
@@ -280,28 +289,41 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 		wait = time.Hour
 	}
 
-	if !p.Recheck.After(c.t.now) {
-		p.Recheck = c.t.now.Add(wait)
+	c.recheckWithin(p, wait)
+}
+
+// recheckWithin schedules a check of a permission's grant, unless one is due by then anyway.
+func (c *account) recheckWithin(p *Permission, wait time.Duration) {
+	latest := c.t.now.Add(wait)
+	if !p.Recheck.After(c.t.now) || p.Recheck.After(latest) {
+		p.Recheck = latest
 		c.t.schedule(grantJob(CheckGrant, p.ref(), p.Recheck).in(recheckLanes))
 	}
 }
 
-// passportEnded applies the passport's status from a proof fetched after the time asked. If the passport has ended,
-// each live permission is suspended and gets a deletion deadline. If the holder undoes that, the deadline is
-// withdrawn and the grant is checked at the vault again.
-func (c *account) passportEnded(ended bool, asked time.Time) {
+// applyPassport applies the passport's status from a proof fetched after the time asked. If the passport is not active,
+// each live permission is suspended. It gets a deletion deadline only once the passport has ended permanently. If the
+// passport is active again, the grant is checked at the vault.
+func (c *account) applyPassport(holder Holder, asked time.Time) {
+	active := holder.Record != nil
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
 		case p.State.Ended():
-		case ended && p.Closed.IsZero():
+		case holder.Ended && p.Closed.IsZero():
 			p.State = Suspended
 			p.Reason = grant.PassportInactive
 			p.Closed = c.t.now
 			c.raise(EventSuspended, p)
-		case !ended && !p.Closed.IsZero() && !p.Closed.After(asked):
+		case !active && p.inactiveSince().IsZero():
+			p.State = Suspended
+			p.Reason = grant.PassportInactive
+			p.Inactive = c.t.now
+			c.raise(EventSuspended, p)
+		case active && !p.inactiveSince().IsZero() && !p.inactiveSince().After(asked):
 			p.State = Active
 			p.Reason = ""
 			p.Closed = time.Time{}
+			p.Inactive = time.Time{}
 			c.raise(EventResumed, p)
 			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now.Add(settle)))
 		}
@@ -320,6 +342,7 @@ func (c *account) end(p *Permission, state State, why grant.Reason, at time.Time
 	p.State = state
 	p.Reason = why
 	p.Ended = at.UTC()
+	p.Text = ""
 	if state == Expired {
 		c.raise(EventExpired, p)
 	} else {

@@ -105,18 +105,18 @@ func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 	}
 }
 
-func TestClientSecretInURLWorksWithWarning(t *testing.T) {
+func TestClientSecretInURLIsRefused(t *testing.T) {
 	s := newFixture(t)
 	s.expectResponse(s.browser().send(issuer+"/token?client_id=shop&client_secret="+url.QueryEscape(secret), url.Values{
 		"grant_type":    {"authorization_code"},
 		"code":          {s.signIn()},
 		"redirect_uri":  {callback},
 		"code_verifier": {verifier},
-	}), 200, "id_token")
+	}), 400, "invalid_request")
 
 	// The fixture's secret ends in "shop". URL escaping leaves that word alone, so this finds the secret in either form.
-	if log := s.log.String(); !strings.Contains(log, "deprecated") || strings.Contains(log, "shop") {
-		t.Errorf("got the log %q, want a deprecation warning without \"shop\", the last word of the secret", log)
+	if log := s.log.String(); !strings.Contains(log, "change the secret") || strings.Contains(log, "shop") {
+		t.Errorf("got the log %q, want a warning without \"shop\", the last word of the secret", log)
 	}
 }
 

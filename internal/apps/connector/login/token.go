@@ -3,6 +3,7 @@ package login
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/url"
@@ -92,13 +93,16 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 	return client{id: app.ID}, nil
 }
 
-// takeSecret URL-encodes the secret in a token request's Basic credentials if the client has not. The library decodes
-// the secret, as RFC 6749 requires, but many clients do not encode it.
+// takeSecret refuses a secret in the URL. It URL-encodes the secret in Basic credentials if the client has not. The
+// library decodes the secret, as RFC 6749 requires, but many clients do not encode it.
 func (p *Provider) takeSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {
-			p.config.Log.Warn("a client_secret in the token request's URL is deprecated, since proxies log it: " +
-				"send it in the body or with HTTP Basic authentication, and change the secret")
+			const advice = "the token request has client_secret in its URL, where proxies log it: " +
+				"send it in the body or with HTTP Basic authentication, and change the secret"
+			p.config.Log.Warn(advice)
+			op.WriteError(w, r, oidc.ErrInvalidRequest().WithDescription(advice), slog.New(slog.DiscardHandler))
+			return
 		}
 
 		if id, raw, ok := r.BasicAuth(); ok {

@@ -121,7 +121,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 
 		asked := c.Store.Now()
 		result, err := c.Resolver.Find(ctx, string(passport), resolver.Query{RecordOnly: true, Fresh: true})
-		holder := resolver.Party(result, err)
+		holder := holderOf(result, err)
 		switch {
 		case holder.Unproved != nil:
 			return holder.Unproved
@@ -146,6 +146,26 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 			return err
 		}
 	}
+}
+
+// holderOf interprets the result of a passport's lookup. An absent passport has not ended: it may return after a restore.
+func holderOf(result *resolver.Result, err error) customers.Holder {
+	holder := customers.Holder{Party: resolver.Party(result, err)}
+	gone, ok := errors.AsType[*resolver.Error](err)
+	if !ok || gone.Result == nil {
+		return holder
+	}
+
+	switch r := gone.Result; {
+	case r.Status == registry.Erased:
+		holder.Ended = true
+	case r.Status != registry.Deactivated:
+	case r.FinalAt == 0:
+		holder.Ended = true
+	default:
+		holder.FinalAt = r.FinalAt.Millis().Time().Truncate(time.Second)
+	}
+	return holder
 }
 
 // errUnsealed means that a registry has reported an event that its proofs do not include yet.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -32,7 +33,7 @@ func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 
 // The fixture's grants let the company keep data for 30 days. That period starts when the registry announces the passport's
 // deactivation, even while the vault is down. expectEvents lists all of a customer's events so far.
-func TestDeactivationSetsDeleteByAndRecoveryClearsIt(t *testing.T) {
+func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -50,9 +51,32 @@ func TestDeactivationSetsDeleteByAndRecoveryClearsIt(t *testing.T) {
 
 		// Run the job with the active record, as after a recovery.
 		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
-		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, grant.Party{Record: &h.Record.Record}, s.Now()))
+		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, customers.Holder{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
 		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {
 			t.Errorf("after the recovery: got the event %+v, want no DeleteBy", got)
+		}
+	})
+}
+
+func TestDeactivationThatCanBeUndoneSetsNoDeleteBy(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		weaker := testkit.Key()
+		h.Rotation = append(h.Rotation, weaker.Public().Multikey())
+		h.Update()
+		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.awaitJobs()
+
+		h.DeactivateBy(weaker)
+		s.announce(h.ID)
+		if got := s.expectEvents(h, "granted", "signed-out", "suspended"); !got.DeleteBy.IsZero() {
+			t.Errorf("after the deactivation: got the event %+v, want no DeleteBy", got)
+		}
+
+		s.passAtGates(73 * time.Hour)
+		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "suspended"); got.DeleteBy.IsZero() {
+			t.Errorf("once it is final: got the event %+v, want a DeleteBy", got)
 		}
 	})
 }

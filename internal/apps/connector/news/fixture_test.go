@@ -47,6 +47,8 @@ type fixture struct {
 	poll      time.Duration
 	feed      chan http.HandlerFunc // what the registry says next on its stream of events
 
+	clockError atomic.Int64 // how far the clock of the connector's store is ahead
+
 	mu          sync.Mutex
 	delivered   []customers.Event
 	deliveredAt []time.Time
@@ -138,7 +140,7 @@ func (s *fixture) startOn(rows storage.Rows) *connector {
 
 	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{
 		Company: s.shop.ID,
-		Now:     s.Now,
+		Now:     func() time.Time { return s.Now().Add(time.Duration(s.clockError.Load())) },
 		Log:     log,
 		Applications: []customers.Application{
 			{
@@ -260,6 +262,12 @@ func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	next := s.move(h, to)
 	rogue.Must(h.At(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
 	return next
+}
+
+// passAtGates is Pass for a test in which the connector then gets a token. The connector first forgets the gates' clocks.
+func (s *fixture) passAtGates(d time.Duration) {
+	time.Sleep(11 * time.Minute)
+	s.Pass(d)
 }
 
 // awaitJobs waits until no job is due.

@@ -230,9 +230,9 @@ func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 		s.expectEvents(short, "granted")
 		s.Pass(25 * time.Hour)
 		s.expectEvents(short, "granted", "expiring")
-		s.Pass(83 * day)
+		s.passAtGates(83 * day)
 		s.expectEvents(h, "granted", "expiring")
-		s.Pass(7 * day)
+		s.passAtGates(7 * day)
 		if got := s.expectEvents(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
 			t.Errorf("got DeleteBy %s, want 30 days after the expiry", got.DeleteBy)
 		}

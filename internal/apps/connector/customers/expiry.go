@@ -1,0 +1,65 @@
+package customers
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// This file decides whether a permission has expired. Applications delete data on that event, so neither the connector's
+// clock nor a vault's decides it alone. The rule is that of company.Status.
+
+const (
+	// proofLag is how long after an expiry the registry's proofs may still be older than it.
+	proofLag = proof.MaxAge + time.Minute
+
+	// expiryTimeout limits the wait for a silent vault, and leaves a job the time to store the result.
+	expiryTimeout = 20 * time.Second
+)
+
+// checkExpiry checks a permission that has expired by some clock. It returns only the store's errors.
+func (s *Store) checkExpiry(ctx context.Context, held *Permission) error {
+	asking, cancel := context.WithTimeout(ctx, expiryTimeout)
+	defer cancel()
+	status, err := s.company.Status(asking, held.stored())
+	if err != nil {
+		s.db.options.Log.Debug("the expiry of a permission cannot be checked", "reason", grant.ReasonOf(err))
+	}
+
+	return s.db.update(ctx, func(t *tx) {
+		t.editGrant(held.ref(), func(c *account, p *Permission) { c.applyStatus(p, status) })
+	})
+}
+
+// applyStatus records the result of a check of expiry. status is zero if the check has failed.
+func (c *account) applyStatus(p *Permission, status company.Status) {
+	switch {
+	case status.State == company.Ended && status.Reason == grant.Revoked:
+		c.end(p, Revoked, "", c.t.now)
+		return
+	case status.State == company.Ended:
+		c.end(p, Expired, "", p.Expires())
+		return
+	case status.State == company.Active:
+		c.saw(p, status.Grant)
+	}
+
+	overdue := c.t.now.Sub(p.Expires())
+	p.Overdue = overdue >= 0
+	if p.Overdue && overdue < proofLag {
+		c.recheckWithin(p, 30*time.Second)
+		return
+	}
+
+	if status.State == company.Paused {
+		c.suspend(p, grant.Expired)
+	}
+	if p.Overdue {
+		c.recheckWithin(p, min(overdue, time.Hour))
+	} else if status.State == "" {
+		c.recheckWithin(p, time.Hour)
+	}
+}
