@@ -4,9 +4,11 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
@@ -74,5 +76,42 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 		g = d.approve(p)
 		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
 		d.expectShopReads(g, "revoked")
+	})
+}
+
+// A gate that starts before its disk is mounted knows nobody, and later has all grants again.
+func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
+		mounted := v.config
+
+		d.restartEmpty(v, func(*gate.Config) {})
+		p.expectExit(program.ExitUnavailable, "dcann strand remove --id purchases", "grant", "revoke", string(g.name))
+
+		v.config = mounted
+		d.start(v)
+		p.expectGrants("revoked")
+		d.expectShopReads(g, "revoked")
+
+		// The way out works while the gate stays empty.
+		g = d.approve(p)
+		d.restartEmpty(v, func(*gate.Config) {})
+		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
+		p.mustRun("grant", "revoke", string(g.name))
+	})
+}
+
+func TestExpiredGrantCannotBeRenewed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p, "--days", "1")
+
+		time.Sleep(25 * time.Hour)
+		p.expectExit(program.ExitRefused, "start at the company's site", "grant", "renew", "--yes", string(g.name))
+		p.expectGrants("expired")
 	})
 }

@@ -112,7 +112,8 @@ func newGrantRenewCommand(s *program.Session) *cobra.Command {
 		Use:   "renew GRANT…",
 		Short: "renew grants, starting now",
 		Long: `Signs a new grant with the same terms, using this device's key, and ends the old one. Your vault
-redirects the company to the new grant, so it does not have to ask you again.`,
+redirects the company to the new grant, so it does not have to ask you again. An expired grant cannot
+be renewed: start again at the company's site.`,
 		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
 		Args:    cli.AtLeast("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {

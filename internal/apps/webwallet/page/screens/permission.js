@@ -81,7 +81,7 @@ function grantActions(session, grant) {
   const { status, ended } = grant
   const [successor] = grant.successors
   // "key-gone": the key that signed the grant is no longer in the passport.
-  const isRenewable = ['live', 'expired', 'key-gone'].includes(status) && !successor
+  const isRenewable = ['live', 'key-gone'].includes(status) && !successor
 
   async function resume() {
     await session.askPasskey()
@@ -133,7 +133,11 @@ async function confirmAndRenew(session, grant) {
   const confirmed = await confirm({ title: t('grant.renew.title'), body, yes: t('grant.renew') })
   if (!confirmed) return
 
-  const successor = await renew(session, grant, await session.grantSigner(), links)
+  const signer = await session.grantSigner()
+
+  // The grant may have expired while this screen was open. Its company would never learn of a successor.
+  if (session.now() >= grant.content.exp) throw new Problem('error.grant.lapsed')
+  const successor = await renew(session, grant, signer, links)
   toast(t('grant.renewed'))
   await navigate(`#/permissions/${successor.name}`, { replace: true })
 }
