@@ -1,5 +1,6 @@
 // changes.mjs: a daily job for many grants, which checks only those that are due
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import { Company } from '@dcann/client/company'
 
 const { COMPANY, RESOLVER } = process.env
@@ -8,9 +9,35 @@ const company = new Company({ id: COMPANY, signingKey, resolver: RESOLVER, allow
 const now = Date.now() / 1000
 
 const load = (file) => JSON.parse(readFileSync(file, 'utf8'))
-const update = (row, fields) => writeFileSync(row.file, JSON.stringify(Object.assign(row, fields)))
-const rows = readdirSync('grants').map((id) => ({ due: 0, ...load(`grants/${id}`), file: `grants/${id}` }))
+const update = (row, fields) => save(row.file, Object.assign(row, fields))
+const isGrant = (entry) => !entry.isDirectory() && !entry.name.startsWith('.')
+const entries = readdirSync('grants', { withFileTypes: true }).filter(isGrant)
+const rows = entries.flatMap(({ name }) => loadRow(`grants/${name}`))
 const cursors = existsSync('cursors.json') ? load('cursors.json') : {}
+
+function loadRow(file) {
+  try {
+    return [{ due: 0, ...load(file), file }]
+  } catch (error) {
+    fail(file, error)
+    return []
+  }
+}
+
+function save(file, value) {
+  const temporary = `${dirname(file)}/.${basename(file)}.new` // a failed write must leave the file whole
+  writeFileSync(temporary, JSON.stringify(value), { flush: true })
+  renameSync(temporary, file)
+}
+
+function report(subject, error) {
+  console.error(`${subject}: ${error.reason ?? error.name}: ${error.message}`)
+}
+
+function fail(subject, error) {
+  report(subject, error)
+  process.exitCode = 1
+}
 
 async function markChanged(provider, stored) {
   let isReset = false
@@ -31,11 +58,10 @@ async function check(row) {
 }
 
 async function sync(provider) {
-  const report = (error) => console.error(`${provider}: ${error.reason}: ${error.message}`)
   const stored = rows.filter((row) => row.provider === provider)
-  await markChanged(provider, stored).catch(report)
-  for (const row of stored) if (row.due <= now) await check(row).catch(report)
+  await markChanged(provider, stored).catch((error) => report(provider, error))
+  for (const row of stored) if (row.due <= now) await check(row).catch((error) => fail(provider, error))
 }
 
 await Promise.all([...new Set(rows.map((row) => row.provider))].map(sync))
-writeFileSync('cursors.json', JSON.stringify(cursors))
+save('cursors.json', cursors)

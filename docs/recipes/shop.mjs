@@ -1,6 +1,6 @@
 // shop.mjs
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { Company, DcannError } from '@dcann/client/company'
 import express from 'express'
 import session from 'express-session'
@@ -13,7 +13,12 @@ const app = express().use(session({ secret: randomUUID(), resave: false, saveUni
 
 // Each file in this directory stands for a row of your database. In production, the row belongs to an account.
 mkdirSync('grants', { recursive: true })
-const save = (file, { text, name, provider }) => writeFileSync(file, JSON.stringify({ text, name, provider }))
+
+function save(file, { text, name, provider }) {
+  const temporary = `grants/.${randomUUID()}` // a failed write must leave the stored grant whole
+  writeFileSync(temporary, JSON.stringify({ text, name, provider }))
+  renameSync(temporary, file)
+}
 
 app.get('/connect', async (req, res) => {
   const request = await company.request({ ...wanted, shapes: ['purchase'], redirectUri: `${SITE}/callback` })

@@ -18,7 +18,9 @@ Path("grants").mkdir(exist_ok=True)
 
 
 def save(file: Path, grant: Grant) -> None:
-    file.write_text(json.dumps({"text": grant.text, "name": grant.name, "provider": grant.provider}))
+    new = file.with_name(f".{urandom(8).hex()}")  # a failed write must leave the stored grant whole
+    new.write_text(json.dumps({"text": grant.text, "name": grant.name, "provider": grant.provider}))
+    new.replace(file)
 
 
 @app.get("/connect")

@@ -56,6 +56,7 @@ func TestChangesJob(t *testing.T) {
 	expired, err := grant.Parse(s.variables["expired_grant"])
 	check(t, err)
 	j.store("old", expired)
+	j.addStrayFiles()
 	j.run("the first run", "ann ben cleo dan eve fay gus hal ida kim", "old")
 	j.run("no news", "", "")
 
@@ -64,6 +65,7 @@ func TestChangesJob(t *testing.T) {
 
 	j.wallet("ben", `grant renew --yes "Corner Shop"`)
 	j.wallet("cleo", `strand move purchases --to "$vault2" --yes`)
+	j.failWrites(func(l language) string { return l.changes })
 	j.run("a renewal and a move", "ben cleo", "")
 	j.run("the successors are still due", "ben cleo", "")
 	j.revoke("ben")
@@ -184,6 +186,9 @@ func (j jobs) read(l language) map[string]row {
 
 	rows := map[string]row{}
 	for _, file := range files {
+		if name := filepath.Base(file); name == "lost+found" || strings.HasPrefix(name, ".") {
+			continue
+		}
 		text, err := os.ReadFile(file)
 		check(j.t, err)
 		var r row

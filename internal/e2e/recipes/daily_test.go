@@ -27,10 +27,12 @@ func TestDailyJob(t *testing.T) {
 	j.add("ben", s.variables["vault2"])
 	j.add("cleo", s.variables["vault2"])
 	j.add("dan", s.variables["vault2"])
+	j.addStrayFiles()
 	j.store("old", rogue.Must(grant.Parse(s.variables["expired_grant"])))
 	j.runDaily("the first run", "old", 0)
 
 	j.wallet("ben", `strand move purchases --to "$vault" --yes`)
+	j.failWrites(func(l language) string { return l.daily })
 	j.runDaily("a move", "", 0)
 	for _, l := range languages {
 		if got := j.read(l)["ben"]; got.Text == j.customers["ben"].grant.Text() || got.Provider != s.variables["vault"] {
@@ -49,6 +51,8 @@ func TestDailyJob(t *testing.T) {
 		j.write(l, "expired", row{Text: s.variables["expired_grant"], Provider: s.variables["vault"]})
 		empty := filepath.Join(j.dir, l.name, "grants", "empty")
 		check(t, os.WriteFile(empty, nil, 0o600))
+		list := filepath.Join(j.dir, l.name, "grants", "list")
+		check(t, os.WriteFile(list, []byte("[]"), 0o600))
 
 		got := proc.Run(t, j.jobCommand(l, l.daily))
 		if got.Code != 1 || !strings.Contains(got.Stderr, "failed grants/empty") || !strings.Contains(got.Stdout, "ended grants/expired") {
@@ -56,6 +60,7 @@ func TestDailyJob(t *testing.T) {
 				l.name, got.Code, got.Stdout, got.Stderr)
 		}
 		check(t, os.Remove(empty))
+		check(t, os.Remove(list))
 	}
 
 	// Ann's vault falls silent. Her grant is one of nine, and then one of ten.
@@ -72,6 +77,27 @@ func TestDailyJob(t *testing.T) {
 	for _, printed := range j.runDaily("revocations beside a silent vault", "bad dan dan0 dan1 dan2 dan3 dan4 dan5 dan6", 0) {
 		if strings.LastIndex(printed, "ended") > strings.Index(printed, "paused") {
 			t.Errorf("the silent vault has delayed another provider's grants:\n%s", printed)
+		}
+	}
+}
+
+// addStrayFiles adds what a file system or a file manager leaves in a directory.
+func (j jobs) addStrayFiles() {
+	for _, l := range languages {
+		dir := filepath.Join(j.dir, l.name, "grants")
+		check(j.t, os.Mkdir(filepath.Join(dir, "lost+found"), 0o700))
+		check(j.t, os.WriteFile(filepath.Join(dir, ".DS_Store"), []byte{0, 0xff}, 0o600))
+	}
+}
+
+// failWrites runs a job that has something to store, while no file can be written. It must fail, and change no row.
+func (j jobs) failWrites(job func(language) string) {
+	j.t.Helper()
+	for _, l := range languages {
+		before := j.read(l)
+		got := proc.Run(j.t, j.jobCommand(l, "prlimit --fsize=0 "+job(l)))
+		if got.Code != 1 || !maps.Equal(j.read(l), before) {
+			j.t.Fatalf("%s: without room, the job exited with %d, want 1 and the same rows:\n%s", l.name, got.Code, got.Stderr)
 		}
 	}
 }
