@@ -209,9 +209,6 @@ async function withAttestor(flags, work) {
     await ended
     console.error(log)
   }
-
-  const warned = log.includes('set --oidc-require-verified')
-  strictEqual(warned, !flags.includes('--oidc-require-verified'), 'it warns without the setting')
 }
 
 const getMobileLink = () => getLink('mobile', 'alice')
@@ -237,7 +234,7 @@ async function testFAPIProvider() {
     pushedAuthorizationRequests: { requirePushedAuthorizationRequests: true },
     fapi: { enabled: true, profile: '2.0' },
   })
-  const flags = ['--oidc-issuer', fapiIssuer, '--oidc-client-key', 'client.pem', '--oidc-require-verified']
+  const flags = ['--oidc-issuer', fapiIssuer, '--oidc-client-key', 'client.pem']
   await withAttestor(flags, async () => {
     await rejects(getLink('mobile', 'unflagged'), /nothing to confirm/)
     await getMobileLink()

@@ -189,7 +189,8 @@ func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *
 	}
 	unflagged := slices.DeleteFunc(her.unflagged, func(name string) bool { return !slices.Contains(kind.Claims(), name) })
 	if len(unflagged) > 0 {
-		a.Log.Warn("the login provider did not mark some claims as verified (NAME_verified: true), so they are left out",
+		a.Log.Warn("the login provider did not mark some claims as verified (NAME_verified: true), so they are left out. "+
+			"If it verifies them all without saying so, set --oidc-require-verified=false",
 			"claims", unflagged)
 	}
 

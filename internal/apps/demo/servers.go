@@ -356,7 +356,7 @@ func (s *servers) startAttestor(ctx context.Context) error {
 	p := s.newProcess("telecom", "attestor", "--attestor", s.sh.vars["telecom"], "--http", free[0],
 		"--data", s.sh.path("telecom"), "--sign-key", s.sh.path("telecom-sign.pem"), "--ready-file", s.sh.path("telecom.ready"),
 		"--kind", "mobile,passport,broadband,bank", "--wallet-url", s.walletURL(),
-		"--oidc-issuer", issuer, "--oidc-client-id", "attestor", "--oidc-require-verified")
+		"--oidc-issuer", issuer, "--oidc-client-id", "attestor")
 	s.fleet.others = append(s.fleet.others, p)
 	return start(ctx, p)
 }

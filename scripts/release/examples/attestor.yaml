@@ -12,7 +12,6 @@ oidc-issuer: https://login.example
 oidc-client-id: dcann
 # oidc-client-secret-file: oidc-secret.txt
 # Or, for private_key_jwt, oidc-client-key: a key file.
-oidc-require-verified: true
 wallet-url: https://wallet.example/
 # For all countries, set zone and zone-root in place of these two.
 trust: trust.txt

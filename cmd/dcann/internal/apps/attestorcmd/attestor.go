@@ -52,7 +52,7 @@ redirect URI https://DOMAIN/dcann/attestor/callback. Each account can be linked 
 time. For in-person checks, see dcann attest.`,
 		Example: `  dcann attestor --attestor did:dcann:fr:b… --sign-key sign.pem --data ./attestor --trust trust.txt --kind mobile \
       --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
-      --oidc-require-verified --wallet-url https://wallet.example/
+      --wallet-url https://wallet.example/
   dcann attestor --config /etc/dcann/attestor.yaml`,
 	})
 	c.AddCommand(newReleaseCommand(a))
@@ -107,8 +107,9 @@ func (r *role) Add(s *server.Settings) {
 		"key `file` for private_key_jwt, instead of a secret: P-256, Ed25519 or RSA")
 	f.StringVar(&p.KeyID, "oidc-client-key-id", "", "kid of --oidc-client-key at the provider (default: its thumbprint)")
 	f.BoolVar(&p.Push, "oidc-push", false, "use pushed authorization requests (default: if the provider requires them of all clients)")
-	f.BoolVar(&p.RequireVerified, "oidc-require-verified", false,
-		"attest a number or an e-mail address only if the provider's NAME_verified is true")
+	f.BoolVar(&p.RequireVerified, "oidc-require-verified", true,
+		"attest a number or an e-mail address only if the provider's NAME_verified is true; "+
+			"turn it off for a provider that verifies them all, but sends no such flag")
 	f.StringSliceVar(&p.Scopes, "oidc-scope", nil,
 		"scopes to request besides openid (default: profile, phone or address, depending on the kind)")
 	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "require one of these acr values (default: accept any login)")
@@ -238,10 +239,6 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	env.Metrics.MustRegister(logins)
 
 	c := r.config
-	if slices.Contains(c.Kinds, grant.LinkMobile) && !c.Provider.RequireVerified {
-		env.Log.Warn("this attestor confirms mobile numbers even if the login provider has not verified them: to prevent this, " +
-			"set --oidc-require-verified")
-	}
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
 	c.Signer = env.Signer
 	c.Resolver = env.Resolver
