@@ -45,6 +45,7 @@ type GatePlan struct {
 	choice  *Choice
 	gate    GateOptions
 	sources Journals
+	plain   []JournalCopy // the named plain copies of lost journals, dated by their last change
 	opened  []io.Closer
 }
 
@@ -76,13 +77,19 @@ func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, er
 	if len(needed) == 0 && len(p.Journals) == 0 {
 		needed = p.Copies
 	}
-	p.Accept = OldestTime(needed)
+	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // pieces that continue it have a later time
+		return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == plain.ID })
+	})
+	p.Accept = OldestTime(append(needed, p.plain...))
 
-	if ch.File != "" && len(p.Copies) == 0 { // the operator has named every file
+	if ch.File != "" && len(p.AllCopies()) == 0 { // the operator has named every file
 		return p, nil
 	}
 	return p, ch.Print(p)
 }
+
+// AllCopies returns Copies, and the plain copies that stand for a lost journal.
+func (p *GatePlan) AllCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
 
 // OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
 // incomplete copies, which cause the grants to be paused.
@@ -186,15 +193,20 @@ func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 }
 
 // checkPlainCopies handles plain copies that replace a lost journal. It adds the pieces stored beside each copy, because
-// they may have later entries. If they have none, the copy counts as complete, because scripts for 0.14.0 accept a copy by
-// naming it.
+// they may have later entries.
 func (p *GatePlan) checkPlainCopies(ctx context.Context) {
 	for _, f := range p.sources.Live {
 		id, err := JournalID(f) // the replay reports a file that is not a journal
 		if err != nil || p.hasOriginal(id) {
 			continue
 		}
-		p.choice.Say("WARNING: %s is only a copy of a journal, so a grant that was revoked after its last entry may work again", f.Name())
+		p.choice.Say("%s is only a copy of a journal", f.Name())
+
+		copied := JournalCopy{ID: id}
+		if info, err := f.Stat(); err == nil {
+			copied.Time = info.ModTime().UTC().Truncate(time.Second)
+		}
+		p.plain = append(p.plain, copied)
 
 		catalog, err := p.choice.List(ctx, Parent(f.Name()))
 		if err != nil {
@@ -224,11 +236,11 @@ func (p *GatePlan) accepts(copied time.Time) bool {
 	return !p.gate.Accepted.IsZero() && !copied.Before(p.gate.Accepted)
 }
 
-// distrusts reports whether a live journal lacks entries from a stored copy that the operator has not accepted. Such a
-// journal is an older copy, or was rolled back. It is incomplete even if it has since grown longer than the stored copy.
+// distrusts reports whether a live journal is a plain copy, or lacks entries from a stored copy, and the operator has not
+// accepted that copy. A journal that was rolled back is incomplete even if it has since grown longer than the stored copy.
 func (p *GatePlan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // the replay reports a file that is not a journal
-	return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
+	return slices.ContainsFunc(p.AllCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
 // OldestTime returns the earliest time among the copies, or zero if there are none.

@@ -57,7 +57,7 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 	return strings.Join(all, " ")
 }
 
-// Scripts for 0.14.0 name a backup and a plain copy of the journal. Under rsync --ignore-existing that copy freezes, while new
+// A plain copy of the journal pauses the grants, like any copy. Under rsync --ignore-existing it freezes, while new
 // pieces arrive beside it. Here the pieces have the entries 1 and 2.
 func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 	const leftOut = "that copy lacks entries of the timeline"
@@ -66,15 +66,16 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 		chosen, renamed, elsewhere, live, accepted, drill bool
 		complete, pausing, says                           string
 	}{
-		"up to date":                {plain: "12", complete: "12"},
-		"up to date, chosen backup": {plain: "12", chosen: true, complete: "12"},
+		"up to date":                {plain: "12", pausing: "12"},
+		"up to date, accepted":      {plain: "12", accepted: true, complete: "12"},
+		"up to date, chosen backup": {plain: "12", chosen: true, pausing: "12"},
 		"frozen":                    {plain: "1", pausing: "1 12"},
 		"frozen, chosen backup":     {plain: "1", chosen: true, pausing: "1 12"},
 		"frozen, accepted":          {plain: "1", accepted: true, complete: "1 12"},
 		"with the live journal":     {plain: "1", live: true, complete: "1 12"},
-		"in another directory":      {plain: "1", elsewhere: true, complete: "1", says: "is only a copy of a journal"},
-		"a renamed backup":          {plain: "1", renamed: true, complete: "1", says: leftOut},
-		"a drill has continued it":  {plain: "12", drill: true, complete: "12", says: leftOut},
+		"in another directory":      {plain: "1", elsewhere: true, pausing: "1", says: "is only a copy of a journal"},
+		"a renamed backup":          {plain: "1", renamed: true, pausing: "1", says: leftOut},
+		"a drill has continued it":  {plain: "12", drill: true, pausing: "12", says: leftOut},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newJournalFixture(t)
@@ -96,6 +97,7 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 				plain = filepath.Join(t.TempDir(), "journal-2026-01-05")
 			}
 			check(t, os.Rename(f.journal(firstGate, test.plain).Name(), plain))
+			check(t, os.Chtimes(plain, f.now, f.now))
 			gate := GateOptions{Replay: []string{plain}}
 			if test.live {
 				gate.Replay = append(gate.Replay, f.journal(firstGate, "12").Name())

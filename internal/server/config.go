@@ -29,6 +29,19 @@ func (s *Settings) problems() []error {
 		_, key = s.org.signer(s.Session)
 		registries = s.org.registries.try(s.Session)
 	}
-	return []error{key, s.Role.Load(s), s.common.CheckLog(), registries, s.Backups.Check(),
+	all := []error{key, s.Role.Load(s), s.common.CheckLog(), registries, s.Backups.Check(),
 		process.CheckCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
+
+	for _, warning := range s.warnings() {
+		all = append(all, process.Warning(warning))
+	}
+	return all
+}
+
+// warnings returns what is unsafe about the role's settings.
+func (s *Settings) warnings() []string {
+	if role, ok := s.Role.(Warner); ok {
+		return role.Warnings(s)
+	}
+	return nil
 }

@@ -71,6 +71,12 @@ type Writer interface {
 	Writes(*Settings) []string
 }
 
+// Warner is a Role whose settings can be valid, but unsafe.
+type Warner interface {
+	// Warnings returns the lines for /readyz and dcann config check.
+	Warnings(*Settings) []string
+}
+
 // Env is what a Role gets when it is opened.
 type Env struct {
 	*Settings

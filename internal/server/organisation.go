@@ -59,6 +59,9 @@ func (o *organisation) check(s *Settings) error {
 	return cmp.Or(s.checkSocket(), o.registries.check())
 }
 
+// Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.
+func (s *Settings) Organisation() registry.ID { return registry.ID(s.org.id) }
+
 // signer reads the key. Its id is empty unless the setting names one.
 func (o *organisation) signer(a *program.Session) (grant.Signer, error) {
 	id, file, named := strings.Cut(o.signKey, "=")

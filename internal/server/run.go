@@ -41,8 +41,9 @@ type frame struct {
 	metrics *prometheus.Registry
 	manager *process.Notifier // nil without Kind.Watchdog, or outside systemd
 
-	networkWarnings func() []string
-	signers         signerProbe
+	networkWarnings  func() []string
+	settingsWarnings []string
+	signers          signerProbe
 
 	ready     Readiness
 	announced bool // whether the ready file was written
@@ -125,6 +126,7 @@ func (f *frame) load() (err error) {
 	if err := f.Role.Load(f.Settings); err != nil {
 		return err
 	}
+	f.settingsWarnings = f.Settings.warnings()
 	if f.kind.Organisation != "" {
 		if f.Signer, err = f.org.signer(f.Session); err != nil {
 			return err
@@ -193,7 +195,7 @@ func (f *frame) health() (warnings []string, notReady error) {
 	if f.parts.Ready != nil {
 		warnings, notReady = f.parts.Ready()
 	}
-	warnings = slices.Concat(warnings, f.networkWarnings()) // a copy, since the role may share its slice
+	warnings = slices.Concat(warnings, f.settingsWarnings, f.networkWarnings()) // a copy, since the role may share its slice
 	warnings = append(warnings, f.Listener.Certificate().Warnings()...)
 
 	signErr := f.signers.err()

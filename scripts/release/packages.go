@@ -125,10 +125,10 @@ func (r *release) scriptValues() *strings.Replacer {
 	var users, dirs, backupUnits []string
 	for _, u := range r.units {
 		users = append(users, u.name)
-		for i, dir := range u.dirs {
-			mode := "0755" // what the server publishes
-			if i == 0 {
-				mode = "0700"
+		for _, dir := range u.dirs {
+			mode := "0700"
+			if strings.HasSuffix(dir, "-public") {
+				mode = "0755"
 			}
 			dirs = append(dirs, u.name+":"+mode+":"+dir)
 		}

@@ -27,6 +27,11 @@ type Kind struct {
 	New func(a *program.Session) (flags *pflag.FlagSet, check func() []error)
 }
 
+// Warning is a finding of a Kind's check that does not make the file wrong.
+type Warning string
+
+func (w Warning) Error() string { return string(w) }
+
 // Checked is the result of Check.
 type Checked struct {
 	File     string   `json:"file"`
@@ -69,13 +74,15 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 	}
 
 	for _, err := range check() {
-		if err != nil {
+		if warning, ok := err.(Warning); ok {
+			result.Warnings = append(result.Warnings, string(warning))
+		} else if err != nil {
 			result.Problems = append(result.Problems, outbound.Redact(err.Error()))
 		}
 	}
 	if len(result.Problems) == 0 {
 		result.Settings = inForce(settings, env, values)
-		result.Warnings = backupWarnings(settings)
+		result.Warnings = append(result.Warnings, backupWarnings(settings)...)
 	}
 	return result
 }

@@ -13,7 +13,7 @@ const nodeUnit = "dcann"
 // packageFiles are the packages' directories for data and backups, and the node's keys where the manual puts them.
 var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/lib/dcann-audit /var/lib/dcann-coalition
 	/var/lib/dcann-connector /var/lib/dcann-gate /var/lib/dcann-resolver /var/lib/dcann-wallet /var/lib/dcann-witness
-	/var/lib/dcann-zone /etc/dcann/checkpoint-key.pem /etc/dcann/key.pem
+	/var/lib/dcann-revocations /var/lib/dcann-zone /etc/dcann/checkpoint-key.pem /etc/dcann/key.pem
 	/var/backups/dcann /var/backups/dcann-connector /var/backups/dcann-gate`)
 
 // defaultUser returns the user that the package's unit of this name has on this machine.

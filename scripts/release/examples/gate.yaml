@@ -1,5 +1,7 @@
 # A vault provider's gate (docs/apps/gate.md). Paths are from this file's directory.
 data: /var/lib/dcann-gate
+# Mount another disk at this directory, so that no snapshot rolls back both.
+revocations: /var/lib/dcann-revocations/revocations
 http: :443
 shutdown-delay: 5s
 tls-cert: gate.crt

@@ -11,9 +11,10 @@ bob=$(dcann passport create --rotation bob.pem)
 
 dcann trust >/etc/dcann/trust.txt
 age-keygen -o D/backup-key.txt
-mkdir /var/backups/dcann-gate
+mkdir -p /var/backups/dcann-gate /var/lib/dcann-revocations
 cat >/etc/dcann/gate.yaml <<END
 data: /var/lib/dcann-gate
+revocations: /var/lib/dcann-revocations/revocations
 http: 127.0.0.1:7430
 monitor: 127.0.0.1:7431
 provider: $provider

@@ -308,9 +308,10 @@ func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 	for _, j := range done.Journals() {
 		switch j.State {
 		case gate.JournalCopy:
-			i := slices.IndexFunc(o.plan.Copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
+			copies := o.plan.AllCopies()
+			i := slices.IndexFunc(copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
 			if i >= 0 {
-				unaccepted = append(unaccepted, o.plan.Copies[i])
+				unaccepted = append(unaccepted, copies[i])
 			}
 		case gate.JournalShort:
 			missing = true

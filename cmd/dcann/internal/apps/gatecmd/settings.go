@@ -44,7 +44,8 @@ func (r *role) Add(s *server.Settings) {
 	f.DurationVar(&r.outage, "outage", gate.DefaultOutage,
 		"how long grants keep allowing reads while a country is unreachable: 5m to 12h")
 	f.StringVar(&r.revocations, "revocations", "",
-		"journal file of revocations, deletions and blocks; put it on another disk (default DATA/"+revocationsFile+")")
+		"journal file of revocations, deletions and blocks; best on another disk than --data "+
+			"(default DATA/"+revocationsFile+", which a new gate accepts only in a test country)")
 	f.BoolVar(&r.invitations, "invitations", false, "require a code from dcann gate invite for new customers")
 	f.StringVar(&r.price, "price", "", `the price that wallets show, such as free, "2.50 EUR/month" or "20 EUR/year"`)
 	f.StringVar(&r.terms, "terms", "", "https URL of your terms for customers, which wallets link to")
@@ -127,12 +128,10 @@ func checkLimits(flags *pflag.FlagSet) (err error) {
 }
 
 // Load leaves out the database and the bucket, which cannot be opened without a write or a connection.
-func (r *role) Load(s *server.Settings) error { return r.stores.loadUpstream(s.Service.Data) }
+func (r *role) Load(s *server.Settings) error {
+	return cmp.Or(r.checkJournalPath(s), r.stores.loadUpstream(s.Service.Data))
+}
 
 func (r *role) Writes(s *server.Settings) []string {
 	return []string{filepath.Dir(r.revocationsPath(s))}
-}
-
-func (r *role) revocationsPath(s *server.Settings) string {
-	return cmp.Or(r.revocations, filepath.Join(s.Service.Data, revocationsFile))
 }

@@ -1,0 +1,75 @@
+package gatecmd
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+)
+
+// This file keeps the revocation journal out of the data directory. A restored copy of that directory would roll back the
+// store and the journal together, and so revive revoked grants.
+
+func (r *role) revocationsPath(s *server.Settings) string {
+	return cmp.Or(r.revocations, filepath.Join(s.Service.Data, revocationsFile))
+}
+
+// checkJournalPath refuses to start a new store beside its journal, and to start a new journal while the old one is still in
+// the data directory.
+func (r *role) checkJournalPath(s *server.Settings) error {
+	journal := r.revocationsPath(s)
+	former := filepath.Join(s.Service.Data, revocationsFile)
+	if _, err := os.Stat(former); err == nil && isAbsent(journal) {
+		return program.Usagef("the journal %s does not exist, but the gate's earlier one does: "+
+			"move %s, %[2]s.seen and %[2]s.origin to %[1]s and the names beside it", journal, former)
+	}
+
+	if r.journalIsBesideStore(s) && isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
+		return program.Usagef("%s has no store, and a new gate needs its revocation journal outside that directory. "+
+			"If the gate has run before, mount its disk. Otherwise set --revocations to a file in another directory, "+
+			"best on another disk", s.Service.Data)
+	}
+	return nil
+}
+
+// Warnings tells the provider of an existing gate to move its journal.
+func (r *role) Warnings(s *server.Settings) []string {
+	if !r.journalIsBesideStore(s) {
+		return nil
+	}
+
+	name := filepath.Base(r.revocationsPath(s))
+	return []string{"the revocation journal is in the data directory, so restoring a copy of that directory revives revoked grants: " +
+		"stop the gate, move the files " + name + ", " + name + ".seen and " + name + ".origin to another directory, " +
+		"and name the journal in the setting revocations"}
+}
+
+// journalIsBesideStore reports whether the data directory has both. That is acceptable in a test country.
+func (r *role) journalIsBesideStore(s *server.Settings) bool {
+	if r.stores.store != "" || s.Organisation().Country().UserAssigned() {
+		return false
+	}
+	below, err := filepath.Rel(realPath(s.Service.Data), realPath(filepath.Dir(r.revocationsPath(s))))
+	return err == nil && filepath.IsLocal(below)
+}
+
+// realPath returns an absolute path, with the symbolic links resolved in the part of it that exists.
+func realPath(path string) string {
+	path, _ = filepath.Abs(path) // fails only without a working directory
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(realPath(parent), filepath.Base(path))
+	}
+	return path
+}
+
+func isAbsent(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
