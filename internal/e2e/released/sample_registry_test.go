@@ -21,8 +21,8 @@ func TestStoredRegistryOpens(t *testing.T) {
 	sample(t, "registry", since("2bd6f12"), storeRegistry, openRegistry)
 }
 
-// storeRegistry has a release write a registry, wallets and backups. The restart flushes
-// the first half of the entries into the state. The second half is only in the Raft log when the node is killed.
+// storeRegistry has a release write a registry, wallets and backups. The restart flushes the first half of the entries into the
+// state. The second half is only in the Raft log when the node is killed.
 func storeRegistry(s *site) {
 	url := s.OneNode()
 	r := s.fill(func() { s.restart(url, syscall.SIGTERM) })

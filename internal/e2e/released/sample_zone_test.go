@@ -60,7 +60,8 @@ func openZone(s *site) {
 	s.resumeNode("xb")
 	bob := s.text("bob")
 	record := "/v1/records/" + bob
-	s.ExpectPreserved("the passport that moved:", s.notes.Shown["bob"], s.JSONValues(s.AwaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")))
+	moved := s.AwaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")
+	s.ExpectPreserved("the passport that moved:", s.notes.Shown["bob"], s.JSONValues(moved))
 
 	s.raiseLevel()
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)
