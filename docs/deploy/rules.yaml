@@ -156,6 +156,12 @@ groups:
         annotations:
           summary: "The rehearsal of the {{ $labels.server }}'s restore has failed, or has not run for eight days."
           runbook: runbook.md#backups-have-stopped
+      - alert: DcannRehearsalKeyUnchecked
+        expr: dcann_rehearsal_key_checked == 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The rehearsal of the registry's restore has no trust file, so it would pass a forged backup."
+          runbook: runbook.md#backups-have-stopped
 
   # Nodes: the cluster. Only the leader has the metrics of members.
   - name: dcann-cluster

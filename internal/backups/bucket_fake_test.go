@@ -7,6 +7,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,11 +22,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+func bucketOptions(t *testing.T, endpoint string) s3.Options {
+	return s3.Options{Endpoint: endpoint, Region: "auto", SingleTry: true,
+		CredentialsFile: fileWith(t, "[default]\naws_access_key_id = key\naws_secret_access_key = only-for-this-test\n")}
+}
+
 // fakeBucket returns a bucket whose requests all go to h, in memory.
 func fakeBucket(t *testing.T, h http.HandlerFunc) *bucket {
 	env := quiet
-	env.Bucket = s3.Options{Endpoint: "http://bucket.example", Region: "auto", SingleTry: true,
-		CredentialsFile: fileWith(t, "[default]\naws_access_key_id = key\naws_secret_access_key = only-for-this-test\n")}
+	env.Bucket = bucketOptions(t, "http://bucket.example")
 	b, err := openBucket(env, "s3://backups")
 	check(t, err)
 	t.Cleanup(b.close)
@@ -131,5 +138,47 @@ func TestBackupThatOutgrowsItsPartsStartsAgain(t *testing.T) {
 	want := []int64{int64(len("earlier")), 4 * minPartSize * s3.MaxParts}
 	if !slices.Equal(outgrown.expected, want) || !strings.Contains(said.String(), "larger parts") {
 		t.Errorf("the job expected the sizes %v and said %q, want %v and a message", outgrown.expected, &said, want)
+	}
+}
+
+func TestRestoreChoosesNoPlainFileFromBucket(t *testing.T) {
+	names := []string{"a-20260101T000000Z.backup.age", "a-20260102T000000Z.backup",
+		"changes-a-20260102T000000Z-0123456789ab-1-2-1.changes"}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, "<ListVersionsResult>")
+		for _, name := range names {
+			fmt.Fprintf(w, "<Version><Key>%s</Key><IsLatest>true</IsLatest><Size>1</Size></Version>", name)
+		}
+		fmt.Fprint(w, "</ListVersionsResult>")
+	}))
+	defer server.Close()
+
+	var said strings.Builder
+	ch := Choice{Input: &Input{Env: envWith(fifthOfJanuary, &said)}, Destination: "s3://backups"}
+	ch.Bucket = bucketOptions(t, server.URL)
+	defer ch.Close()
+
+	plan, err := ch.Plan(t.Context(), "a")
+	check(t, err)
+	if len(plan.Backups) != 1 || plan.Backups[0].Name != names[0] || len(plan.Catalog.Changes) > 0 || !strings.Contains(said.String(), "passed over") {
+		t.Errorf("got the backups %v, the changes %v and %q; want only the encrypted backup", plan.Backups, plan.Catalog.Changes, &said)
+	}
+}
+
+func TestChosenBackupMustBeEncryptedAsItsNameSays(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "a-20260101T000000Z.backup.age")
+	check(t, os.WriteFile(path, []byte("rows"), 0o600))
+	ch := Choice{Input: &Input{Env: envWith(fifthOfJanuary, io.Discard)}, Destination: dir}
+	defer ch.Close()
+
+	named, err := ch.Open(t.Context(), path)
+	check(t, err)
+	named.Close()
+
+	_, err = ch.Plan(t.Context(), "a")
+	check(t, err)
+	if _, err := ch.Open(t.Context(), path); !errors.Is(err, ErrNotEncrypted) {
+		t.Errorf("got %v, want ErrNotEncrypted", err)
 	}
 }

@@ -57,6 +57,24 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 	return c, nil
 }
 
+// ListCandidates is List for a restore that chooses its files. It leaves out the unencrypted files in a bucket: no job writes
+// such a file, so it may be planted.
+func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catalog, error) {
+	c, err := in.List(ctx, locations...)
+	isPlanted := func(f File) bool { return f.isInBucket() && !f.IsEncrypted() }
+
+	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.pieces))
+	if planted := slices.DeleteFunc(all, func(f File) bool { return !isPlanted(f) }); len(planted) > 0 {
+		in.Say("WARNING: unencrypted files in a bucket are passed over, because no backup job writes them: %d, such as %s. "+
+			"If they are yours, copy them to a directory", len(planted), planted[0].Path())
+	}
+
+	c.Backups = slices.DeleteFunc(c.Backups, func(b Backup) bool { return isPlanted(b.File) })
+	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isPlanted(f.File) })
+	c.pieces = slices.DeleteFunc(c.pieces, func(p piece) bool { return isPlanted(p.File) })
+	return c, err
+}
+
 // String names the directories and buckets.
 func (c Catalog) String() string { return strings.Join(c.locations, " and ") }
 

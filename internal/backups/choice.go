@@ -33,7 +33,7 @@ type Description interface{ Lines() []string }
 
 // Plan lists the destination and any further locations, and chooses among the files whose series begin with prefix.
 func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
-	catalog, err := ch.List(ctx, append([]string{ch.Destination}, further...)...)
+	catalog, err := ch.ListCandidates(ctx, append([]string{ch.Destination}, further...)...)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -47,6 +47,14 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 	ch.sayWarnings(plan)
 	ch.candidates = plan.Backups
 	return plan, err
+}
+
+// Open is Input.Open. A backup that Plan has chosen does not count as named by the operator.
+func (ch *Choice) Open(ctx context.Context, location string) (*Reader, error) {
+	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
+		return ch.OpenFile(ctx, ch.candidates[i].File)
+	}
+	return ch.Input.Open(ctx, location)
 }
 
 // PlanConnector chooses the newest backup of a company's connector, and prints the plan unless the operator has named a file.
@@ -128,7 +136,7 @@ func (o Outline) Lines() []string {
 // servers have no change files, so an older backup always loses data, and only the operator may choose one.
 func (ch *Choice) AdviseOlder(err error) error {
 	lacksKey := errors.Is(err, errNoKey) || errors.Is(err, errWrongKey)
-	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, frames.ErrDamaged)
+	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) || errors.Is(err, frames.ErrDamaged)
 	if !fileFailed || lacksKey || errors.Is(err, context.Canceled) {
 		return err
 	}

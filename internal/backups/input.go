@@ -80,10 +80,19 @@ func (in *Input) openObject(ctx context.Context, location string) (*Reader, erro
 	if len(files) == 0 || files[0].Name != name {
 		return nil, Usagef("%s has no such file: dcann backup list shows what it has", from.path(""))
 	}
-	return in.OpenFile(ctx, files[0])
+
+	saved, err := files[0].open(ctx)
+	if err != nil {
+		return nil, unreadableError{err}
+	}
+	return in.openBackup(ctx, saved, files[0].Size)
 }
 
-// OpenFile is Open for a file of a Catalog.
+// ErrNotEncrypted means that a file's name ends in .age, but its content is plain. No job writes such a file.
+var ErrNotEncrypted = errors.New("the file is not encrypted, although its name says so: check who has written it. " +
+	"If it is yours, remove .age from its name")
+
+// OpenFile is Open for a file of a Catalog. The error can be ErrNotEncrypted.
 func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 	saved, err := f.open(ctx)
 	if err != nil {
@@ -94,11 +103,11 @@ func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 		return r, err
 	}
 
-	in.warnOfPlainFile(f)
-	if f.IsEncrypted() && slices.ContainsFunc(f.substitutes, File.IsEncrypted) {
+	if f.IsEncrypted() {
 		r.Close()
-		return nil, unreadableError{postponedError{errors.New("it is not encrypted, although its name says so")}}
+		return nil, ErrNotEncrypted
 	}
+	in.warnOfPlainFile(f)
 	return r, nil
 }
 
@@ -181,7 +190,7 @@ func (in *Input) TryKeys(ctx context.Context, f File) error {
 	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
 		return err
 	}
-	if err := in.Read(ctx, f, func(io.Reader) error { return nil }); IsUnreadable(err) {
+	if err := in.Read(ctx, f, func(io.Reader) error { return nil }); IsUnreadable(err) || errors.Is(err, ErrNotEncrypted) {
 		return err
 	}
 	return nil

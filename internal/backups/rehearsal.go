@@ -28,6 +28,8 @@ type Rehearsal struct {
 	MetricsFile string
 	Log         *slog.Logger // for the lock on Dir
 
+	keyChecked *bool // of the findings, for Record
+
 	free func(dir string) (bytes uint64, _ error) // nil means files.Free
 }
 
@@ -37,6 +39,9 @@ type Findings struct {
 	Details any    // for -o json
 	Problem error  // set if the copy lacks data; the command then fails
 	Points  []RecoveryPoint
+
+	// KeyChecked says whether a registry's last checkpoint has a trusted key. It is nil for other servers.
+	KeyChecked *bool
 }
 
 // Run prepares the scratch directory, calls restore with its path, and reports the findings. If restore fails, Run empties the
@@ -80,6 +85,7 @@ func (r *Rehearsal) runIn(ctx context.Context, dir string, restore restoreFunc) 
 		return err
 	}
 	took := time.Since(began).Round(time.Millisecond)
+	r.keyChecked = found.KeyChecked
 
 	if r.Unattended && found.Problem == nil {
 		found.Problem = r.checkAges(found.Points)

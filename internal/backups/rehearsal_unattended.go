@@ -98,17 +98,29 @@ dcann_rehearsal_success{server=%[1]q} %[2]d
 dcann_rehearsal_timestamp_seconds{server=%[1]q} %[3]d
 `
 
+const keyMetricText = `# HELP dcann_rehearsal_key_checked 1 if that rehearsal has found a trusted key on the registry's last checkpoint, and otherwise 0.
+# TYPE dcann_rehearsal_key_checked gauge
+dcann_rehearsal_key_checked{server=%q} %d
+`
+
+func gaugeOf(value bool) int {
+	if value {
+		return 1
+	}
+	return 0
+}
+
 // Record writes the outcome of the whole command to --metrics-file, and returns it. An interrupted rehearsal has no outcome.
 func (r *Rehearsal) Record(ctx context.Context, server string, outcome error) error {
 	if r.MetricsFile == "" || !r.Unattended || ctx.Err() != nil {
 		return outcome
 	}
 
-	success := 0
-	if outcome == nil {
-		success = 1
+	text := fmt.Appendf(nil, metricsText, server, gaugeOf(outcome == nil), r.Now().Unix())
+	if r.keyChecked != nil {
+		text = fmt.Appendf(text, keyMetricText, server, gaugeOf(*r.keyChecked))
 	}
-	err := durable.Replace(r.MetricsFile, fmt.Appendf(nil, metricsText, server, success, r.Now().Unix()), 0o644)
+	err := durable.Replace(r.MetricsFile, text, 0o644)
 	if err == nil {
 		err = os.Chmod(r.MetricsFile, 0o644) // whatever the umask, because the exporter is another user
 	}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"math"
 	"slices"
@@ -33,6 +34,14 @@ func (t *Trust) Logs() []Log {
 		logs[i] = Log{name, t.logs[name].country, slices.Clone(t.logs[name].keys), slices.Clone(t.logs[name].urls)}
 	}
 	return logs
+}
+
+// LogKeys returns the note verifier keys of all logs, including the former ones.
+func (t *Trust) LogKeys() (keys []string) {
+	for _, log := range cmp.Or(t.ever, t).Logs() {
+		keys = append(keys, log.Keys...)
+	}
+	return keys
 }
 
 // Sum returns the SHA-256 of the file. What was verified under one file need not hold under another.

@@ -127,3 +127,12 @@ func loadPolicy(r reader, version uint64) (*registry.Policy, registry.OpID, erro
 	}
 	return p, registry.OpID(msg.Name()), nil
 }
+
+// SignedPolicy returns an accepted policy, in force or not. Its method Check reports a bad signature.
+func (s *Store) SignedPolicy(version uint64) (*registry.SignedPolicy, error) {
+	message, err := policyMessage(committed{s.db}, version)
+	if err != nil {
+		return nil, err
+	}
+	return registry.ParseSignedPolicy([]byte(message.Compact()))
+}

@@ -200,6 +200,54 @@ func (l Log) Head() (size int64, root merkle.Hash) {
 // Published returns the newest checkpoint, or nil if none was published in the present incarnation.
 func (l Log) Published() *Publication { return l.s.visible.Load().publication }
 
+// Latest returns the newest checkpoint of any incarnation, or nil if there is none.
+func (l Log) Latest() (*Publication, error) {
+	if p := l.Published(); p != nil {
+		return p, nil
+	}
+
+	for _, i := range slices.Backward(l.s.Incarnations()) {
+		var row checkpointRow
+		found, err := committed{l.s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		if err != nil {
+			return nil, err
+		}
+		if !found {
+			continue
+		}
+
+		p, err := parsePublication(row.Command)
+		if err != nil {
+			return nil, err
+		}
+		return p, l.s.addSealProof(p)
+	}
+	return nil, nil
+}
+
+// Checkpoint returns the checkpoint that b would publish, or nil. Its signature is valid, under the key that the command names.
+func (b *Batch) Checkpoint() *Publication {
+	if len(b.Commands) != 1 || b.Commands[0].Type != CheckpointCommand {
+		return nil
+	}
+	p, _ := parsePublication(b.Commands[0].Bytes)
+	return p
+}
+
+// Match returns p with the time of its seal if p is a checkpoint of the log's newest seal, and otherwise nil.
+func (l Log) Match(p *Publication) (*Publication, error) {
+	cur := l.s.visible.Load()
+	if log := cur.trees.Log; !cur.sealed() || p.Size != log.Size() || p.Root != log.Root() {
+		return nil, nil
+	}
+
+	matching := *p
+	if err := l.s.addSealProof(&matching); err != nil {
+		return nil, err
+	}
+	return &matching, nil
+}
+
 // NextPublished returns a channel that is closed when another checkpoint is published. To miss none, take the
 // channel before the call of Published.
 func (l Log) NextPublished() <-chan struct{} {

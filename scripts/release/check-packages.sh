@@ -190,7 +190,7 @@ check_restores() {
   printf '%s\n' 'country: xz' 'data: /srv/restored' 'http: 127.0.0.1:7408' >/srv/restored.yaml
   check_minute_timer dcann changes
   check_minute_timer dcann-gate journal
-  check_restore dcann dcann restore --config /srv/restored.yaml --changes /var/backups/dcann
+  check_restore dcann dcann restore --config /srv/restored.yaml --trust /etc/dcann/trust.txt --changes /var/backups/dcann
   grep -q 'replayed' /run/printed
   dcann serve --config /srv/restored.yaml 2>/run/restored.log &
   eventually curl -sSf "http://127.0.0.1:7408/1.0/identifiers/$(cat alice)"

@@ -166,6 +166,7 @@ type restoreFixture struct {
 	Restore
 	paths []string
 	said  string
+	store *state.Store // of the last attempt
 }
 
 func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
@@ -186,6 +187,7 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 
 	f.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
 		store := openState(t)
+		f.store = store
 		_, err := archive.ReadChanges(in, func(entry state.Entry) error {
 			_, err := store.ApplyBatch([]state.Entry{entry})
 			return err

@@ -2,6 +2,8 @@ package replay
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,16 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// restoreNamed restores the backup that the operator has named, and the files of --changes.
+// restoreNamed restores the backup that the operator has named, with the change files beside it and those of --changes.
 func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
-	given, err := r.List(ctx, r.Changes...)
+	given, err := r.ListCandidates(ctx, r.Changes...)
 	if err != nil {
 		return Result{}, err
 	}
 
 	if len(r.Changes) > 0 && len(given.Changes) == 0 {
 		return Result{}, backups.Usagef("--changes: there is no change file in %s: name the directory that has them, "+
-			"or leave the flag out to restore only the backup", strings.Join(r.Changes, " or "))
+			"or leave the flag out", strings.Join(r.Changes, " or "))
 	}
 
 	in, err := r.Open(ctx, r.File)
@@ -28,36 +30,51 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 	}
 	defer in.Close()
 
-	return r.install(ctx, in, func(st *state.Store, h archive.Header) ([]backups.ChangeFile, error) {
+	var beside []backups.ChangeFile
+	done, err := r.install(ctx, in, func(st *state.Store, h archive.Header) ([]backups.ChangeFile, error) {
 		own := PresentTimeline(st.Incarnations())
 		if r.Timeline != "" && r.Timeline != own {
 			return nil, backups.Usagef("--timeline is %.30q, but this backup is of the timeline %s", r.Timeline, own)
 		}
-		r.warnOfOtherFiles(ctx, st, h, given)
+		ofOthers := func(f backups.ChangeFile) bool { return f.Timeline != own }
 
-		if r.Timeline == "" {
-			return given.Changes, nil
+		around := r.listBeside(ctx)
+		if !r.NoChanges {
+			beside = slices.DeleteFunc(slices.Clone(around.Changes), func(f backups.ChangeFile) bool {
+				isGiven := slices.ContainsFunc(given.Changes, func(g backups.ChangeFile) bool { return g.Path() == f.Path() })
+				return ofOthers(f) || f.Last <= h.Index || isGiven
+			})
 		}
-		return slices.DeleteFunc(given.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own }), nil
+
+		if r.Timeline != "" {
+			return backups.MergeChanges(slices.DeleteFunc(given.Changes, ofOthers), beside), nil
+		}
+		timelines := slices.Concat(timelinesOf(around, h), timelinesOf(given, h))
+		if doubt := Doubt(st.Incarnations(), timelines); doubt != "" {
+			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
+		}
+		return backups.MergeChanges(given.Changes, beside), nil
 	})
+	ofChanges := err != nil && ctx.Err() == nil && !errors.Is(err, errUnknownKey) && !errors.Is(err, errTooLate)
+	if ofChanges && len(beside) > 0 && len(r.Changes) == 0 {
+		err = fmt.Errorf("%w. To restore the backup without the change files beside it, add --no-changes", err)
+	}
+	return done, err
 }
 
-// warnOfOtherFiles warns if other files have writes that the restore omits. It checks the files in --changes or, without
-// that flag, the files beside the backup.
-func (r *Restore) warnOfOtherFiles(ctx context.Context, st *state.Store, h archive.Header, around backups.Catalog) {
-	if len(r.Changes) == 0 && r.File != "-" {
-		around, _ = r.List(ctx, backups.Parent(r.File)) // the restore must work without permission to list
-	}
-	around = around.Of(backups.RegistrySeries(h.Country, ""))
+func timelinesOf(c backups.Catalog, h archive.Header) []backups.Timeline {
+	return c.Of(backups.RegistrySeries(h.Country, "")).Timelines()
+}
 
-	if doubt := Doubt(st.Incarnations(), around.Timelines()); doubt != "" && r.Timeline == "" {
-		r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
+// listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.
+func (r *Restore) listBeside(ctx context.Context) backups.Catalog {
+	if r.File == "-" {
+		return backups.Catalog{}
 	}
 
-	own := PresentTimeline(st.Incarnations())
-	later := slices.ContainsFunc(around.Changes, func(f backups.ChangeFile) bool { return f.Timeline == own && f.Last > h.Index })
-	if later && len(r.Changes) == 0 {
-		r.Say("WARNING: %s has changes from after this backup, which this restore leaves out. "+
-			"To keep them, do not start the node: run dcann cluster reset, and restore again with --changes", around)
+	around, err := r.ListCandidates(ctx, backups.Parent(r.File))
+	if err != nil && !r.NoChanges {
+		r.Say("WARNING: any change files beside the backup are left out, because they cannot be listed: %v", err)
 	}
+	return around
 }

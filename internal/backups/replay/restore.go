@@ -18,6 +18,10 @@ type Restore struct {
 	*backups.Choice
 	Country registry.Country // empty if it is unknown
 	Changes []string         // further directories or buckets
+	Trust   Trust
+
+	// NoChanges leaves out the change files beside a backup that the operator has named.
+	NoChanges bool
 
 	// Unpack installs a backup, and returns the header of the final state. It calls prepare on the unpacked state, and leaves
 	// nothing behind if either fails.
@@ -104,7 +108,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 	return nil
 }
 
-// PrintPlan prints what Run would restore. It returns an error if the file names show that Run would fail.
+// PrintPlan prints what Run would restore. It returns an error if the file names or the keys show that Run would fail.
 func (r *Restore) PrintPlan(ctx context.Context) error {
 	plan, err := r.plan(ctx)
 	if err != nil {
@@ -122,6 +126,9 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 		}
 	}
 	chosen := queue.head()
+	if err := r.tryKeysOnChanges(ctx, plan, chosen); err != nil {
+		return err
+	}
 
 	oldest := slices.MinFunc(plan.Backups, func(a, b backups.Backup) int { return a.Time.Compare(b.Time) })
 	if !r.Until.IsZero() && oldest.Time.After(r.Until) {
@@ -145,6 +152,42 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 			"add another node's directory with --changes", reach, plan.Timeline.Index)
 	}
 	return nil
+}
+
+// tryKeysOnChanges returns an error if a restore from b needs a change file that the keys cannot open.
+func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b backups.Backup) error {
+	noCost := func(backups.ChangeFile) int { return 0 }
+	steps := backups.Steps(b.Index, plan.Changes, noCost)
+	for len(steps) > 0 {
+		step := steps[0]
+		opened, err := r.firstOpened(ctx, step)
+		if err != nil {
+			return fmt.Errorf("%w. A restore would fail at this file", err)
+		}
+		if !r.Until.IsZero() && !opened.Time.Before(r.Until) {
+			return nil
+		}
+
+		steps = steps[1:]
+		if opened.Last != step[0].Last {
+			steps = backups.Steps(opened.Last, plan.Changes, noCost)
+		}
+	}
+	return nil
+}
+
+// firstOpened returns the first of the files that the keys can open, or else the first error.
+func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (_ backups.ChangeFile, firstErr error) {
+	for _, f := range files {
+		err := r.TryKeys(ctx, f.File)
+		if err == nil {
+			return f, nil
+		}
+		if firstErr == nil {
+			firstErr = fmt.Errorf("%s: %w", f.Path(), err)
+		}
+	}
+	return backups.ChangeFile{}, firstErr
 }
 
 // restoreChosen restores the best usable backup. It replaces a failed file with others only if no data is lost.
@@ -182,7 +225,7 @@ func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 // isFaultOfBackup reports whether err was caused by the backup file rather than by the data directory.
 func isFaultOfBackup(err error) bool {
 	_, badArchive := errors.AsType[*archive.DamagedError](err)
-	return badArchive || errors.Is(err, backups.ErrDamaged) || backups.IsUnreadable(err)
+	return badArchive || errors.Is(err, backups.ErrDamaged) || errors.Is(err, backups.ErrNotEncrypted) || backups.IsUnreadable(err)
 }
 
 func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backups.Backup) (Result, error) {

@@ -57,6 +57,7 @@ func TestRestoreRefusesBrokenChain(t *testing.T) {
 		{"4-5:foreign 5-6", "it is of another registry", true},
 		{"4-5:renamed", "it was renamed", true},
 		{"4-5:wrong-hash 5-6", "does not continue this backup", true},
+		{"4-5:disguised", "not encrypted, although", true},
 		{"4-5:lost-key", "nothing is lost", false},
 		{"0-6:truncated", "No other backup", false},
 	} {
@@ -79,10 +80,58 @@ func TestRestoreRefusesBrokenChain(t *testing.T) {
 	}
 }
 
+func TestNamedBackupBringsItsChangeFiles(t *testing.T) {
+	h := newHistory(t)
+	for _, test := range []struct {
+		files     string
+		noChanges bool
+		index     uint64 // 0 for a refusal
+	}{
+		{"0-3 3-4 4-6", false, 6},
+		{"0-3 3-4 4-6", true, 3},
+		{"0-3 4-6", false, 0},
+		{"0-3 3-4:lost-key", false, 0},
+		{"0-3 3-4:lost-key", true, 3},
+		{"0-3:disguised", false, 3},
+	} {
+		f := h.newRestore(t, test.files)
+		f.nameBackup()
+		f.Changes = nil
+		f.NoChanges = test.noChanges
+		if test.index == 0 {
+			expectRefusal(t, f, "add --no-changes")
+		} else {
+			h.expectState(t, f, test.index)
+		}
+	}
+}
+
+func TestPlanFailsForChangeFileThatKeyCannotOpen(t *testing.T) {
+	h := newHistory(t)
+	for _, test := range []struct {
+		files string
+		until time.Time
+		fails bool
+	}{
+		{files: "0-3 3-4:encrypted 4-6:lost-key", fails: true},
+		{files: "0-3 3-4:disguised", fails: true},
+		{files: "0-3 3-6:lost-key 3-4:encrypted 4-6:encrypted"},
+		{files: "0-3 3-6:lost-key 3-4:encrypted", fails: true},
+		{files: "0-3 3-4:encrypted 4-6:lost-key", until: timeOf(4)},
+	} {
+		f := h.newRestore(t, test.files)
+		f.Until = test.until
+		planErr := f.PrintPlan(t.Context())
+		if _, err := f.Run(t.Context()); (planErr != nil) != test.fails || (err != nil) != test.fails {
+			t.Errorf("%+v: the plan says %v, and the restore %v", test, planErr, err)
+		}
+	}
+}
+
 func TestRestoreWithKeyWarnsOnceOfEachPlainFile(t *testing.T) {
 	h := newHistory(t)
 	for _, named := range []bool{false, true} {
-		f := h.newRestore(t, "0-3:encrypted 3-4 4-5:disguised")
+		f := h.newRestore(t, "0-3:encrypted 3-4 4-5")
 		if named {
 			f.nameBackup()
 		}

@@ -16,9 +16,9 @@ import (
 // applyAll applies the files up to the first gap, or up to Restore.Until.
 func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
 	files = slices.Clone(files)
-	first := r.applied()
+	first := r.index
 	for {
-		steps := backups.Steps(r.applied(), files, r.cost)
+		steps := backups.Steps(r.index, files, r.cost)
 		failed, err := r.applySteps(ctx, first, steps)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -80,23 +80,32 @@ func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backu
 	}
 
 	for i, fetched := range backups.Prefetch(ctx, chosen) {
+		if r.hasReachedUntil() {
+			break
+		}
 		step := steps[i]
 		f := step[0]
 
 		// An applied entry cannot be undone, so verify the whole file first.
-		err := r.restore.Read(ctx, fetched.WithSubstitutes(r.substitutes(step)), func(in io.Reader) error { return r.verify(in, f) })
+		var file *verifiedFile
+		err := r.restore.Read(ctx, fetched.WithSubstitutes(r.substitutes(step)), func(in io.Reader) (err error) {
+			file, err = r.verify(in, f)
+			return err
+		})
 		if err != nil {
 			return step, err
 		}
-		if err := r.restore.Read(ctx, fetched, r.apply); err != nil {
-			return nil, r.advise(&fileError{f.Path(), err})
+
+		err = r.restore.Read(ctx, fetched, func(in io.Reader) error { return r.read(in, file) })
+		if _, named := errors.AsType[*fileError](err); err != nil && !named { // the queue names an earlier file itself
+			err = &fileError{Path: file.path, Err: err, before: file.before}
+		}
+		if err != nil {
+			return nil, r.advise(err)
 		}
 
 		r.forgetFailure(f)
-		r.restore.Progress(r.result.Files, float64(f.Last-first)/float64(last-first))
-		if r.stopped {
-			break
-		}
+		r.restore.Progress(r.entries.files, float64(f.Last-first)/float64(last-first))
 	}
 	return nil, nil
 }

@@ -17,6 +17,7 @@ import (
 
 func TestMain(m *testing.M) {
 	proc.Isolate()
+	defer proc.RemoveBinaries()
 	m.Run()
 }
 

@@ -127,13 +127,13 @@ type drill struct {
 
 const drillConfig = "drill.yaml"
 
-// startDrill restores a node while production goes on. The bucket has one timeline so far, so the key is all that it needs.
+// startDrill restores a node while production goes on. The bucket has one timeline so far, so the keys are all that it needs.
 func (a *archive) startDrill() *drill {
 	address := testkit.Address(a.t)
 	settings := fmt.Sprintf("country: %s\ndata: drill\nhttp: %s\n%s", fleet.Country, address, a.settings)
 	a.must(os.WriteFile(a.path(drillConfig), []byte(settings), 0o600))
 
-	a.dcann("restore", "--config", drillConfig, "--identity", identityFile)
+	a.dcann("restore", "--config", drillConfig, "--identity", identityFile, "--trust", a.trustFile())
 	proc.Start(a.t, a.command("serve", "--config", drillConfig))
 
 	d := &drill{archive: a, url: "http://" + address}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -90,6 +91,51 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 		s.Run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 	}
 	s.expectRegistryWorks(r)
+}
+
+// Below cluster version 8, nodes of both releases apply an entry with a bad signature, so they stay equal. From version 8 on, they
+// reject one.
+func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
+	s := previousSite(t)
+	s.current = proc.Binary(t, "chaos")
+	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
+	urls := s.InitCluster("xa", 3)
+	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
+	for _, node := range nodes {
+		s.Serve(node)
+	}
+	s.AwaitHealthy(urls)
+	w := s.startWriter(urls)
+
+	leader, err := client.New(urls[0], client.Options{})
+	s.Must(err)
+	defer leader.Close()
+	submitDamaged := func() error {
+		s.Await(func() error { return s.EnsureLeader("n1") })
+		op, err := newCreateOp(testkit.Key())
+		s.Must(err)
+		s.Save("spoil", "damage "+string(op.Bytes()))
+		_, err = leader.Submit(t.Context(), op.Bytes())
+
+		w.awaitMoreWrites()
+		s.ExpectOutput("equal: hashes of 3 nodes", "cluster check --admin unix:xa/n1/data/admin.sock")
+		return err
+	}
+
+	s.Program = s.current
+	for i, node := range nodes {
+		s.StopServer(node, syscall.SIGTERM)
+		s.Serve(node)
+		s.AwaitHealthy(urls)
+		s.Must(submitDamaged())
+		s.AwaitText(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
+	}
+
+	s.raiseLevel()
+	if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
+		t.Errorf("a damaged write at version 8: got %v, want a refusal", err)
+	}
+	s.Run("resolve --registry %s %s", urls[2], strings.Join(w.stop(), " "))
 }
 
 // raiseLevel raises the cluster version to the newest. It repeats the command until the leader has heard from each member.

@@ -34,6 +34,8 @@ func procedureBackup(t *testing.T) {
 	g.runThrough("--plan")
 	restore := g.next("dcann restore")
 	g.end()
+	d.expectRefusal(restore, "--trust FILE")
+	restore = strings.Replace(restore, "dcann restore", "dcann restore --trust /etc/dcann/trust.txt", 1)
 	d.mustRun(restore)
 	d.expectRefusal(restore, "expected no data")
 

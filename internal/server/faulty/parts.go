@@ -22,6 +22,7 @@ import (
 const (
 	clockVariable  = "DCANN_CHAOS_CLOCK"      // a file that says by how much the wall clock is wrong
 	guardsVariable = "DCANN_CHAOS_GUARDS_OFF" // guards that the node lacks, separated by commas
+	spoilVariable  = "DCANN_CHAOS_SPOIL"      // a file for spoilSignatures
 )
 
 // guards maps the name of each guard to the function that takes it out of a node.
@@ -45,6 +46,9 @@ func Parts(getenv func(string) string) (p node.Parts) {
 			panic(fmt.Sprintf("%s: there is no guard %q", guardsVariable, name))
 		}
 		off = append(off, take)
+	}
+	if path := getenv(spoilVariable); path != "" {
+		off = append(off, spoilSignatures(path))
 	}
 	p.Wire = func(c *cluster.Config) {
 		for _, take := range off {

@@ -72,7 +72,7 @@ func (n *backedUpNode) stateHash(args ...string) string {
 // restoreArgs returns a command that restores into a new directory.
 func (n *backedUpNode) restoreArgs(args ...string) []string {
 	config := filepath.Join(n.t.TempDir(), "node.yaml")
-	writeText(n.t, config, "data: data\nadmin: off\n")
+	writeText(n.t, config, "data: data\nadmin: off\nlog-host: localhost\ncheckpoint-key: "+filepath.Join(n.data, node.CheckpointKeyFile)+"\n")
 	return append([]string{"restore", "--config", config}, args...)
 }
 

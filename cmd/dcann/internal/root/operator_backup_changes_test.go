@@ -78,21 +78,71 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
 		}
 
-		if _, _, output := n.run(t.Context(), n.restoreArgs(fullBackup)...); !strings.Contains(output, "again with --changes") {
-			t.Errorf("a restore without --changes says %s: expected a warning of the later changes", output)
+		// A backup that is restored by name brings the change files beside it.
+		if got, want := n.stateHash(n.restoreArgs(fullBackup)...), n.stateHash("backup", "show", file); got != want {
+			t.Errorf("a restore by name gives the hash %s: expected %s, of the change file", got, want)
+		}
+		if _, _, output := n.run(t.Context(), n.restoreArgs("--no-changes", fullBackup)...); strings.Contains(output, "replayed") ||
+			!strings.Contains(output, "was restored") {
+			t.Errorf("--no-changes says %s: expected a restore of the backup alone", output)
 		}
 
 		// Each expected error text maps to the wrong arguments that cause it.
 		for want, args := range map[string][]string{
 			"take an earlier backup":  {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
 			"a time and its zone":     {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
-			"only with --changes":     {"--until", "2026-07-01T14:30:00Z", fullBackup},
+			"one backup alone":        {"--no-changes", n.backups},
 			"there is no change file": {"--changes", t.TempDir(), fullBackup},
 			"this is a change file":   {file},
 		} {
 			code, _, output := n.run(t.Context(), n.restoreArgs(args...)...)
 			if code == program.ExitOK || !strings.Contains(output, want) {
 				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, output, want)
+			}
+		}
+	})
+}
+
+func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		n.backup()
+		n.writeAndBackUpChanges()
+		trust := n.mustRun("trust")
+		key := strings.Fields(trust[strings.Index(trust, "log "):])[1]
+		ended := n.writeFile("ended.txt", "#dcann-former-log "+key+"\n"+newBackedUpNode(t).mustRun("trust"))
+		other := n.writeFile("other.txt", newBackedUpNode(t).mustRun("trust"))
+		metrics := n.file("rehearsal.prom")
+
+		for _, test := range []struct {
+			flags  string
+			code   int
+			says   string
+			metric string
+		}{
+			{"--config CONFIG", program.ExitRefused, "--trust FILE", ""},
+			{"--config CONFIG --trust " + other, program.ExitRefused, "does not know", ""},
+			{"--config CONFIG --trust " + n.writeFile("trust.txt", trust), program.ExitOK, "was restored", ""},
+			{"--config CONFIG --trust " + ended, program.ExitOK, "was restored", ""},
+			{"--config CONFIG --trust " + key, program.ExitOK, "was restored", ""},
+			{"--config CONFIG --unverified", program.ExitOK, "may be forged", ""},
+			{"--rehearse SCRATCH --trust " + other, program.ExitRefused, "does not know", ""},
+			{"--rehearse SCRATCH --unattended --metrics-file " + metrics, program.ExitOK, "key not checked", "0"},
+			{"--rehearse SCRATCH --unattended --metrics-file " + metrics + " --trust " + key, program.ExitOK, "passed", "1"},
+		} {
+			dir := t.TempDir()
+			writeText(t, dir+"/node.yaml", "data: data\nadmin: off\n")
+			line := strings.NewReplacer("CONFIG", dir+"/node.yaml", "SCRATCH", dir+"/scratch").Replace(test.flags)
+			code, stdout, stderr := n.run(t.Context(), strings.Fields("restore "+line+" "+n.backups)...)
+			if code != test.code || !strings.Contains(stdout+stderr, test.says) {
+				t.Errorf("restore %s: exit code %d, %s%s: expected %d and %q", line, code, stdout, stderr, test.code, test.says)
+			}
+
+			if states, _ := filepath.Glob(dir + "/*/state*"); code != program.ExitOK && len(states) > 0 {
+				t.Errorf("restore %s: the refusal has left %s", line, states)
+			}
+			if want := `dcann_rehearsal_key_checked{server="registry"} ` + test.metric; test.metric != "" && !bytes.Contains(n.read(metrics), []byte(want)) {
+				t.Errorf("restore %s: the metrics lack %s", line, want)
 			}
 		}
 	})
@@ -119,7 +169,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 
 		// n.types would sleep, and virtual time stands still while the pipe waits for its reader.
 		var output strings.Builder
-		args := n.restoreArgs("--changes", copies, fullBackup)
+		args := n.restoreArgs("--changes", copies, filepath.Join(n.dirWith(fullBackup), filepath.Base(fullBackup)))
 		code := run(ctx, args, strings.NewReader(""), &output, &output, nil)
 		if code == program.ExitOK || !strings.Contains(output.String(), "interrupted: nothing was restored") {
 			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)

@@ -72,7 +72,7 @@ func TestRestoreTakesStaleBackupOnlyIfItHasMore(t *testing.T) {
 
 		for content, best := range map[string]string{paths[0]: paths[1], paths[2]: paths[2]} {
 			dir := n.dirWith(paths[1], n.forged(stale, n.read(content)))
-			if got, want := n.stateHash(n.restoreArgs(dir)...), n.stateHash(n.restoreArgs(best)...); got != want {
+			if got, want := n.stateHash(n.restoreArgs(dir)...), n.stateHash(n.restoreArgs("--no-changes", best)...); got != want {
 				t.Errorf("with %s as the stale backup: got the hash %s: expected that of %s", content, got, best)
 			}
 		}
@@ -107,7 +107,7 @@ func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
 		// A second registry was bootstrapped after the first had ended.
 		second := newBackedUpNode(t).writeAndBackUpChanges()
 		n.backups = n.dirWith(fullBackup, plain, second.Backup, second.File)
-		n.expectRefusalWithoutLoss("may be abandoned", "--changes", n.backups, fullBackup)
+		n.expectRefusalWithoutLoss("may be abandoned", "--changes", n.backups, filepath.Join(n.backups, filepath.Base(fullBackup)))
 		n.expectRefusalWithoutLoss("does not continue the timeline", n.backups)
 
 		timeline := regexp.MustCompile(`Z-(\w{12})-`).FindStringSubmatch(plain)[1]

@@ -50,7 +50,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 				restore: "gate restore --data $home/restored-gate",
 				file:    `gate-\w{8}-\w+Z-\w{12}\.empty`,
 			},
-			{name: "node", backup: "backup", restore: "restore --config $settings", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
+			{name: "node", backup: "backup", restore: "restore --config $settings --unverified", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
 			// The value of --min-free is appended below. No disk has 1000 TiB free, so the first backup fails.
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "

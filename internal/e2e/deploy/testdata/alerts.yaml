@@ -50,6 +50,7 @@ DcannRehearsalFails:
     - dcann_rehearsal_success 1 1 & dcann_rehearsal_timestamp_seconds 9000000 9000000
   quiet:
     - dcann_rehearsal_success 0 1 & dcann_rehearsal_timestamp_seconds -600000 -600000
+DcannRehearsalKeyUnchecked: {at: 1, fires: [dcann_rehearsal_key_checked 1 0], quiet: [dcann_rehearsal_key_checked 0 1]}
 DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}
 DcannLookupsSlow:
   at: 12

@@ -20,7 +20,7 @@ import (
 )
 
 // rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
-// the copy gets only the country.
+// the copy gets only the country, and the restore its keys.
 func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
 	return o.Rehearsal.Run(ctx, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
 		scratch, err := nodeconfig.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
@@ -36,7 +36,7 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 		o.sayReach(a, done)
 
 		h := done.Backup
-		found := restoredState{Country: h.Country, Created: h.Created}
+		found := restoredState{Country: h.Country, Created: h.Created, KeyChecked: done.Proved}
 		if err := found.inspect(ctx, dir); err != nil {
 			return none, fmt.Errorf("the check of the restored state failed: %w", err)
 		}
@@ -44,10 +44,13 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 		summary := fmt.Sprintf("backup of country %s as of %s, last journal entry %d; passports: %d; organisations: %d",
 			h.Country, h.Created.Format(time.RFC3339), found.Position, found.Passports, found.Organisations)
 		if done.Files > 0 {
-			summary += "; with its changes up to " + done.Reached.String()
+			summary += "; with its changes up to " + done.LastWrite.String()
 		}
-		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.Reached).Time(), MaxAge: backups.MaxIncrementalAge}
-		return backups.Findings{Summary: summary, Details: found, Points: []backups.RecoveryPoint{point}}, nil
+		if !done.Proved {
+			summary += "; key not checked, so a forged backup would pass: give --trust"
+		}
+		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.LastWrite).Time(), MaxAge: backups.MaxIncrementalAge}
+		return backups.Findings{Summary: summary, Details: found, Points: []backups.RecoveryPoint{point}, KeyChecked: &done.Proved}, nil
 	})
 }
 
@@ -59,6 +62,7 @@ type restoredState struct {
 	StateHash     string    `json:"stateHash"`
 	Passports     int64     `json:"passports"`
 	Organisations int64     `json:"organisations"`
+	KeyChecked    bool      `json:"keyChecked"` // the last checkpoint has a trusted key
 }
 
 // inspect compares all rows of a data directory with the state's hash, and counts the records.

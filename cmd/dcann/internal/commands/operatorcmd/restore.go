@@ -24,8 +24,11 @@ import (
 
 type restoreOptions struct {
 	backupflags.Restore
-	config  string
-	changes []string
+	config     string
+	changes    []string
+	noChanges  bool
+	unverified bool
+	trust      replay.Trust
 }
 
 // NewRestoreCommand returns dcann restore.
@@ -39,13 +42,18 @@ each voter, and start them again. The data directory must be empty: see dcann cl
 node still has its data, see dcann cluster recover instead. disaster.md in the manual has all steps.
 
 The command unpacks the full backup that leads to the latest recovery point, and replays all nodes'
-change files, verifying the state hash after each. It prints the recovery point: writes after that
-time are lost. A failed restore leaves nothing behind. If you name a single backup, only the change
-files in --changes are replayed.
+change files, verifying the state hash after each. A failed restore leaves nothing behind. If you
+name a single backup, the change files beside it are replayed too.
+
+The last checkpoint in the files must be signed by a key that you trust: the node's checkpoint key,
+or one from the policies that follow from its policy file, from its root zone, or from --trust. The
+time of that checkpoint is the recovery point. Later writes are restored if their signatures are
+valid, but some may be missing. A test restore without any key reports "key not checked".
 
 To add a node to a running cluster, you need no backup: joining copies all data.`,
 		Example: `  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt
   dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt --until 2026-07-01T14:30:00Z
+  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt --trust trust.txt
   dcann restore --config /etc/dcann/node.yaml --plan
   dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
   dcann restore --rehearse scratch --identity backup-key.txt copies
@@ -56,6 +64,9 @@ To add a node to a running cluster, you need no backup: joining copies all data.
 	f := c.Flags()
 	f.StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
 	f.StringArrayVar(&o.changes, "changes", nil, "also use the files in this `directory` or bucket; can be repeated")
+	f.BoolVar(&o.noChanges, "no-changes", false, "restore the named backup alone, without the change files beside it")
+	f.StringVar(&a.TrustFile, "trust", "", "trust `file` that the registry had published, or the keys from its log lines, separated by commas")
+	f.BoolVar(&o.unverified, "unverified", false, "restore files that no trusted checkpoint proves; they may be forged")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return o.Finish(c.Context(), "registry", o.run(a, c, args))
@@ -104,10 +115,12 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	if err := o.Locate(settings, args); err != nil {
 		return config, err
 	}
-	if !o.Until.IsZero() && o.File != "" && len(o.changes) == 0 {
-		return config, program.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
+	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {
+		return config, program.Usagef("--no-changes restores one backup alone: name that backup, and leave out --changes and --until")
 	}
-	return config, nil
+
+	o.trust, err = o.trustOf(a, config)
+	return config, err
 }
 
 func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, config node.Config) error {
@@ -126,7 +139,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 	a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
 		a.Now().UTC().Format(time.RFC3339))
 
-	shown := map[string]any{"reached": done.Reached, "index": done.State.Index, "stateHash": done.State.StateHash, "files": done.Files}
+	shown := map[string]any{"reached": done.Reached, "proved": done.Proved, "lastWrite": done.LastWrite,
+		"index": done.State.Index, "stateHash": done.State.StateHash, "files": done.Files}
 	return a.Show(shown, func(io.Writer) {})
 }
 
@@ -134,7 +148,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (replay.Result, error) {
 	unpacking := a.Progress("restore")
 	replaying := a.Progress("change files")
-	r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, Progress: replaying.Count}
+	r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
+		Progress: replaying.Count}
 	r.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
@@ -159,8 +174,16 @@ func (o *restoreOptions) sayReach(a *program.Session, done replay.Result) {
 	}
 
 	reach := fmt.Sprintf("reached the recovery point %s, index %d, state hash %s", done.Reached, done.State.Index, done.State.StateHash)
-	if len(o.changes) > 0 || o.File == "" {
+	if len(o.changes) > 0 || o.File == "" || done.Files > 0 {
 		reach = fmt.Sprintf("change files replayed: %d; %s", done.Files, reach)
 	}
 	a.Say("%s", reach)
+
+	if done.LastWrite > done.Reached {
+		a.Say("that is the time of the last checkpoint. Later entries, up to %s, are restored too, but nothing proves that they are complete",
+			done.LastWrite)
+	}
+	if !done.Proved && o.unverified {
+		a.Say("WARNING: no trusted checkpoint proves this recovery point, so the files may be forged")
+	}
 }

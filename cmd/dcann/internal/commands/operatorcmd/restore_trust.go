@@ -1,0 +1,104 @@
+package operatorcmd
+
+// This file finds the checkpoint keys that dcann restore trusts.
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/internal/backups/replay"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// trustOf returns what a restore demands with a node's settings, which may be zero. The sources that need the network or a
+// passphrase come last.
+func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (replay.Trust, error) {
+	trust := replay.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", Test: o.Rehearsing, Unverified: o.unverified}
+	if a.TrustFile != "" {
+		keys, err := readLogKeys(a.TrustFile)
+		if err != nil {
+			return trust, program.Usagef("--trust: %w", err)
+		}
+		trust.Keys = append(trust.Keys, replay.LogKeys(keys))
+	}
+
+	keyFile := config.CheckpointKey
+	if keyFile == "" && config.Dev {
+		keyFile = filepath.Join(config.Data, node.CheckpointKeyFile)
+	}
+	trust.Keys = append(trust.Keys, ownKey(keyFile, program.PeekKey), policyKeys(config.Policy), zoneKeys(config),
+		ownKey(keyFile, a.Keyring().OpenKey))
+	return trust, nil
+}
+
+// readLogKeys returns the keys of a trust file's logs, the ended ones included. value may also be such keys, separated by commas.
+func readLogKeys(value string) (keys []string, _ error) {
+	keys = strings.Split(input.Token(value), ",")
+	if _, err := note.NewVerifier(keys[0]); err == nil {
+		return keys, nil
+	}
+
+	text, err := program.ReadTrust(value)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := proof.ParseLogs(text)
+	if err != nil {
+		return nil, err
+	}
+	return trust.LogKeys(), nil
+}
+
+// ownKey is the source of the node's checkpoint key. It has none for a sealed key that read leaves sealed.
+func ownKey(path string, read func(string) (program.KeyFile, error)) replay.KeySource {
+	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
+		if path == "" {
+			return nil, nil
+		}
+		key, err := read(path)
+		if err != nil || key.Public.IsZero() {
+			return nil, err
+		}
+		return []ed25519.PublicKey{key.Public.Ed25519()}, nil
+	}
+}
+
+func policyKeys(path string) replay.KeySource {
+	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
+		text, err := input.Statement(path)
+		if path == "" || errors.Is(err, fs.ErrNotExist) { // a node with data needs no first policy
+			return nil, nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("policy: %w", err)
+		}
+
+		first, err := registry.ParsePolicy(text, nil)
+		if err != nil {
+			return nil, fmt.Errorf("policy %s: %w", path, err)
+		}
+		return replay.PolicyKeys(first)(ctx, restored)
+	}
+}
+
+func zoneKeys(config node.Config) replay.KeySource {
+	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
+		keys, err := node.ZoneLogKeys(ctx, config, restored.Policy().Country)
+		if err != nil {
+			return nil, fmt.Errorf("the root zone: %w", err)
+		}
+		return replay.LogKeys(keys)(ctx, restored)
+	}
+}

@@ -1,0 +1,97 @@
+//go:build e2e && linux
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Three leaders in turn log a change of one passport with a bad signature. Five voters keep a majority when the two forgers stop.
+func TestLeaderCannotLogBadSignature(t *testing.T) {
+	s := sitetest.New(t)
+	s.Program = proc.Binary(t, "chaos")
+	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
+	urls := s.InitCluster("xa", 5)
+	for i := range urls {
+		s.Serve(fmt.Sprintf("xa/n%d", i+1))
+	}
+	s.AwaitHealthy(urls)
+
+	holder := testkit.Key()
+	sign := func(content registry.Content, rotation jws.PrivateKey) *registry.Operation {
+		content.Iat = time.Now().Unix()
+		if content.Act != registry.Deactivate {
+			content.Record = &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{rotation.Public().Multikey()},
+				Strands: registry.PadStrands(nil)}
+		}
+		op, err := content.Sign(holder)
+		s.Must(err)
+		return op
+	}
+	submit := func(url string, op *registry.Operation) error {
+		c, err := client.New(url, client.Options{})
+		s.Must(err)
+		defer c.Close()
+		_, err = c.Submit(t.Context(), op.Bytes())
+		return err
+	}
+	awaitCreate := func() (op *registry.Operation) {
+		op = sign(registry.Content{Act: registry.Create, Country: "xa"}, holder)
+		s.Await(func() error { return submit(urls[0], op) })
+		return op
+	}
+
+	passport := awaitCreate()
+	honest := slices.Clone(urls)
+	for i, fault := range []struct {
+		mode string
+		act  registry.Act
+	}{{"damage", registry.Update}, {"forge", registry.Update}, {"forge", registry.Deactivate}} {
+		leader := len(honest)
+		name := fmt.Sprintf("n%d", leader)
+		s.Await(func() error { return s.EnsureLeader(name) })
+
+		op := sign(registry.Content{Act: fault.act, ID: passport.ID, Prev: passport.Name, Seq: 1}, testkit.Key())
+		s.Save("spoil", fault.mode+" "+string(op.Bytes()))
+		forger := s.Running["xa/"+name]
+		if fault.mode == "forge" {
+			delete(s.Running, "xa/"+name) // so that the site does not take its end for a failure
+		}
+		err := submit(urls[leader-1], op)
+
+		if fault.mode == "damage" && (!errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "damaged")) {
+			t.Fatalf("the damaged write: got %v, want a refusal that names the damage", err)
+		}
+		if fault.mode == "forge" {
+			select {
+			case <-forger.Done():
+			case <-time.After(2 * sitetest.Timeout):
+				t.Fatalf("%s still runs with its forgery:\n%s", name, forger.Log())
+			}
+			honest = honest[:leader-1]
+		}
+
+		// The country accepts and proves writes again, and each honest node has the passport as it was.
+		later := awaitCreate()
+		for _, url := range honest {
+			s.AwaitText(url+"/v1/records/"+string(passport.ID)+"?consistency=linearizable", `"seq":0`)
+			s.AwaitText(url+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
+			s.Await(func() error {
+				_, err := s.Try("resolve --registry %s --trust xa/trust.txt %s %s", url, later.ID, passport.ID)
+				return err
+			})
+		}
+	}
+}

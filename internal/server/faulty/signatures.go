@@ -1,0 +1,59 @@
+package faulty
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/raftlog"
+)
+
+// spoilSignatures makes a leader log a chosen operation with a bad signature. The file at path has a mode, a space and the
+// operation's text:
+//
+//   - With "forge", the leader applies the operation itself, as one that skips the check of signatures would.
+//   - With "damage", the entry changes in the leader's memory after it was encoded.
+func spoilSignatures(path string) func(*cluster.Config) {
+	return func(c *cluster.Config) {
+		c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore,
+			trans raft.Transport) (*raft.Raft, error) {
+			// Without the usual cache of entries, the followers get what the log has.
+			return raft.NewRaft(conf, machine, spoilingLog{log.(*raftlog.Guarded), path}, stable, snaps, trans)
+		}
+	}
+}
+
+type spoilingLog struct {
+	*raftlog.Guarded
+	path string
+}
+
+func (l spoilingLog) StoreLogs(entries []*raft.Log) error {
+	order, _ := os.ReadFile(l.path) // without the file, nothing is spoiled
+	mode, operation, found := strings.Cut(strings.TrimSpace(string(order)), " ")
+
+	entries = slices.Clone(entries)
+	for i, entry := range entries {
+		start := bytes.Index(entry.Data, []byte(operation))
+		if !found || start < 0 {
+			continue
+		}
+
+		logged := *entry
+		if mode == "forge" {
+			logged.Data = bytes.Clone(entry.Data)
+		}
+		inSignature := start + strings.LastIndexByte(operation, '.') + 10
+		if logged.Data[inSignature] == 'A' {
+			logged.Data[inSignature] = 'B'
+		} else {
+			logged.Data[inSignature] = 'A'
+		}
+		entries[i] = &logged
+	}
+	return l.Guarded.StoreLogs(entries)
+}
