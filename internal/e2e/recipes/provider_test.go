@@ -135,7 +135,7 @@ func (s *fixture) rename(t *testing.T, vault string) {
 	}
 
 	shown := s.shell(t, `$program rename rotation.pem "$vault" "Vault Two" "$1" "$2" > update.txt
-		dcann org accredit --accreditation-key registry/accreditation.pem --yes update.txt 2>&1
+		dcann org accredit --accreditation-key registry/accreditation.pem --same-owner --yes update.txt 2>&1
 		dcann org show "$vault"`, domain, time.Now().UTC().Format(time.RFC3339))
 	for _, want := range []string{"CHANGED, was vault.example", "accredited  Vault Two", "active, epoch 1"} {
 		if !strings.Contains(shown, want) {
