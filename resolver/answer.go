@@ -52,6 +52,7 @@ type answer struct {
 	past        bool             // the answer is about an earlier version of the record
 	partial     bool             // a provider's record is unproved, or has changed since the fetch
 	rejoin      bool             // a provider of the same country has changed: see Resolver.rejoinLocalProviders
+	late        bool             // a linearizable fetch has timed out, so the answer may lack acknowledged writes
 	fetched     time.Time
 	strands     []merkle.Key
 	counts      uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum

@@ -92,6 +92,9 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	if err != nil {
 		return c.afterFailure(ctx, country, id, home, q, err)
 	}
+	if err := q.checkLate(a); err != nil {
+		return nil, err
+	}
 
 	// A shared fetch may have started before this call, so its result can be older than a record that the caller has
 	// already seen. In that case, fetch once more: the second fetch starts after this call.
@@ -132,7 +135,11 @@ func (c *answerCache) mayUseCache(q Query) bool {
 func (c *answerCache) afterFailure(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	err error) (*answer, error) {
 	if errors.Is(err, flight.ErrUnfinished) {
-		err = c.fetcher.unfinishedError(country, home)
+		unfinished := c.fetcher.unfinishedError(country, home)
+		if q.Linearizable {
+			unfinished.Detail += "; a linearizable lookup also waits until the record's latest changes are published"
+		}
+		err = unfinished
 	}
 	failure := new(*classify(err))
 	failure.Country = country

@@ -53,16 +53,22 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 func (c *answerCache) fetchName(country registry.Country, id registry.ID, home Registry, q Query) string {
 	sum := home.Signers.Sum()
 	generation := c.store.generations.generation(id).number
-	return fmt.Sprintf("%s %s %x %d %q %d %t %x", country, id, sum[:], generation, q.Version, int64(q.Time), q.byHash, q.Since)
+	return fmt.Sprintf("%s %s %x %d %q %d %t %t %x", country, id, sum[:], generation, q.Version, int64(q.Time), q.byHash, q.Linearizable,
+		q.Since)
 }
 
 // fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	began generation) (*answer, error) {
-	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
+	fetch := c.fetcher.fetch
+	if q.Linearizable {
+		fetch = c.fetcher.fetchLinearizable
+	}
+
+	a, failure := fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
 	if failure != nil && mayBeOldTrust(failure) {
 		if reloaded, changed := c.reloadTrust(ctx, country, home); changed {
-			a, failure = c.fetcher.fetch(ctx, country, id, reloaded, q, c.answerSaver(id, reloaded, began))
+			a, failure = fetch(ctx, country, id, reloaded, q, c.answerSaver(id, reloaded, began))
 		}
 	}
 
@@ -132,10 +138,11 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		}
 	}
 
+	home.waits = q.Fresh || q.Linearizable
 	keep := c.answerSaver(id, home, c.store.generations.generation(id))
 	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
 		l.keep = keep
-		l.found.pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
+		l.found.pages, err = l.wholeBundle(ctx, id, version)
 		l.found.lost = len(l.lost) > 0
 		return err
 	})

@@ -13,7 +13,7 @@ import (
 // To prove the endpoints of strands (a passport's pointers to vaults), get the bundles of the vaults' providers too.
 //
 // Each call fetches the bundle from the record's current country and verifies it, so Bundle fails during an outage.
-// With q.Fresh, the node first waits until all acknowledged writes are in its signed log.
+// With q.Fresh or q.Linearizable, the bundle includes all acknowledged writes.
 //
 // Bundle returns the same errors as Find. It also fails with Unverifiable if a restore of the registry has lost a
 // proved change to one of the strands or their providers.

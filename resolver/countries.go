@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/internal/flight"
 	"github.com/dcann/dcann/resolver/internal/transport"
@@ -16,6 +18,7 @@ import (
 type countryState struct {
 	transport *transport.Country
 	proved    *provedState
+	waiting   *semaphore.Weighted // counts the linearizable fetches
 }
 
 // provedState is the verified state that all lookups in one country share.
@@ -54,7 +57,8 @@ func (c *countries) of(country registry.Country) countryState {
 		return state
 	}
 
-	state = countryState{transport.NewCountry(c.now), &provedState{steps: flight.NewGroup[*lookup](c.runner)}}
+	state = countryState{transport.NewCountry(c.now), &provedState{steps: flight.NewGroup[*lookup](c.runner)},
+		semaphore.NewWeighted(maxWaiting)}
 	country = registry.Country(strings.Clone(string(country))) // it may be a substring of a large request
 	c.states[country] = state
 	return state

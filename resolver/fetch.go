@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
@@ -42,7 +43,7 @@ func (f *fetcher) transportOf(country registry.Country) *transport.Country {
 func (f *fetcher) newLookup(country registry.Country, home Registry, url string) *lookup {
 	r := f.remote(country, home, url)
 	return &lookup{
-		country: country, url: url, link: r,
+		country: country, url: url, link: r, waits: home.waits,
 		signers: home.Signers, zone: home.Zone, trustsFile: home.Zone == nil || home.demanded, followed: f.followers[country] != nil,
 		options: &f.options, store: f.store, historyCache: &f.historyCache, proved: r.state.proved,
 		cache: f.store.forCountry(country, nil),
@@ -121,12 +122,18 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 		return nil, timeoutError(country)
 	}
 	defer freeSlot()
+	if home.waits {
+		defer time.AfterFunc(waitingAfter, freeSlot).Stop()
+	}
 
 	done, err := t.Breaker.Admit(ctx, home.Signers, string(id))
 	if err != nil {
 		return nil, admissionError(country, err)
 	}
 	defer done()
+	if home.waits { // it must not be the breaker's probe, for which all other fetches wait
+		done()
+	}
 
 	if !home.inList {
 		ctx = transport.WithRetryBudget(ctx)
@@ -138,7 +145,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 		l.freeSlot = freeSlot
 		return q(ctx, l)
 	})
-	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil { // not the country's fault
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil || home.mayHaveWaited(failure) { // not the country's fault
 		return nil, failure
 	}
 
@@ -191,7 +198,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 
 	winner := t.Try(ctx, home.Nodes, first, func(try context.Context, i int) transport.Outcome {
 		// The timeout includes the wait for a rate limit. A fetch may have no caller to end it, and a Retry-After can be a day.
-		attempt, cancel := context.WithTimeout(try, f.options.Timeout)
+		attempt, cancel := context.WithTimeout(try, home.timeout(&f.options))
 		defer cancel()
 
 		node := t.Node(home.Nodes[i])
@@ -213,7 +220,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 		}
 
 		if e.cause == cause.Timeout && attempt.Err() != nil && try.Err() == nil {
-			e.Detail += ": the limit for one node is " + f.options.Timeout.String()
+			e.Detail += ": the limit for one node is " + home.timeout(&f.options).String()
 		}
 		if e.Kind == Unreachable && (errors.Is(err, registry.Quota) || node.IsRateLimited()) {
 			e.rateLimited = true
@@ -254,7 +261,12 @@ func (f *fetcher) useNextNode(ctx context.Context, trust Trust, country registry
 // askNode runs q against one node. If the node lags (errBehind), askNode retries twice with linearizable reads,
 // which make the node catch up.
 func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
-	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
+	var first wire.Consistency
+	if l.waits {
+		first = wire.Linearizable
+	}
+
+	for _, how := range []wire.Consistency{first, wire.Linearizable, wire.Linearizable} {
 		if err := l.reset(how); err != nil {
 			return err
 		}

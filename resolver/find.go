@@ -36,6 +36,15 @@ type Query struct {
 	// Outside a Batch, a proof of absence is accepted only from a node that has caught up with its cluster.
 	Fresh bool
 
+	// Linearizable is Fresh, and also includes every write that the registries had acknowledged before the call. A node waits
+	// until the writes that the result depends on are published, which takes up to a second after such a write. If they are
+	// not published in time, the error's kind is Stale. A node of 0.19.0 waits for all writes of its country.
+	Linearizable bool
+
+	// Late replaces that error by the result of Fresh. It is then called with the country that was late, possibly from several
+	// goroutines. It may be nil.
+	Late func(registry.Country)
+
 	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. The
 	// passport's strands (its pointers to vaults) at these providers have no endpoints then.
 	RecordOnly bool
@@ -87,7 +96,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 		return nil, errorf(Invalid, "%v", err)
 	}
 
-	q.Fresh = q.Fresh || q.Since != nil
+	q.Fresh = q.Fresh || q.Linearizable || q.Since != nil
 	a, err := r.follow(ctx, id, q, r.options.Refresh)
 	if _, unsure := errors.AsType[mismatch](err); unsure {
 		// A cached answer or a prefetched bundle may be out of date, so retry with fresher data.

@@ -30,6 +30,7 @@ type lookup struct {
 	country registry.Country
 	url     string // the node's URL; it may contain a password
 	link    link
+	waits   bool // the record's bundle must include every acknowledged write. A provider's history is checked against that bundle
 
 	signers    *proof.Trust
 	zone       *Zone // the root zone, which lists each country's keys; may be nil
@@ -104,14 +105,14 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	}
 
 	if q.byHash { // for privacy, ask by hash first, and send the identifier only if the country has the passport
-		if absent, err := l.proveAbsent(ctx, id); !errors.Is(err, errArrived) {
+		if absent, err := l.proveAbsent(ctx, id, l.waits); !errors.Is(err, errArrived) {
 			return absent, err
 		}
 	}
 
 	b, a, err := l.prove(ctx, id, "")
 	if errors.Is(err, registry.Misdirected) && id.Country() != l.country { // the node claims that the passport never moved here, so request a proof
-		return l.proveAbsent(ctx, id)
+		return l.proveAbsent(ctx, id, dontWait)
 	}
 	if err == nil {
 		err = l.checkSince(id, a, q.Since)
@@ -135,8 +136,13 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 }
 
 // proveAbsent has the node prove that a passport was never in its country. If it was, the error is errArrived.
-func (l *lookup) proveAbsent(ctx context.Context, id registry.ID) (*answer, error) {
-	a, err := l.proveSubject(ctx, merkle.RecordKey(string(id)))
+func (l *lookup) proveAbsent(ctx context.Context, id registry.ID, sealed bool) (*answer, error) {
+	key := merkle.RecordKey(string(id))
+	b, err := l.node.SubjectBundle(ctx, key, sealed)
+	if err != nil {
+		return nil, err
+	}
+	a, err := l.verifySubject(ctx, key, b)
 	if err != nil {
 		return nil, err
 	}
@@ -223,11 +229,11 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		}
 	}
 
-	b, _, err := l.node.Bundle(ctx, id, q, dontWait)
+	b, _, err := l.node.Bundle(ctx, id, q, l.waits)
 	incremental := q.From+q.PolicyFrom > 0
 	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
 	if incremental && nodeLacksPrefix {
-		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, dontWait)
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, l.waits)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -263,9 +269,9 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 }
 
 // wholeBundle fetches and verifies a self-contained bundle, and returns its pages.
-func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version registry.OpID, sealed bool) ([]byte, error) {
+func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version registry.OpID) ([]byte, error) {
 	l.beginZoneCheck()
-	b, pages, err := l.node.Bundle(ctx, id, proof.Query{Version: version}, sealed)
+	b, pages, err := l.node.Bundle(ctx, id, proof.Query{Version: version}, l.waits)
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, donors []*answer, 
 	}
 
 	// A cached answer has no history, so the record is proved again.
-	again := Query{Fresh: true, Since: since, Miss: q.Miss, Silence: q.Silence, Stamp: q.Stamp}
+	again := Query{Fresh: true, Linearizable: q.Linearizable, Late: q.Late, Since: since, Miss: q.Miss, Silence: q.Silence, Stamp: q.Stamp}
 	repaired, err := r.answers.get(ctx, a.country, a.ID, again, 0)
 	if err == nil && repaired.Head != a.Head {
 		return mismatch{errorf(Stale, "the passport %s has changed during the lookup: try again", a.ID)}

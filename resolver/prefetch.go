@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -68,6 +69,8 @@ type queue struct {
 
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
+	waits bool // its bundles include every write that was acknowledged before its request
+
 	from, to int
 	pace     transport.Pace // the queue's pace when the request began
 	node     string
@@ -121,7 +124,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	}
 
 	g := r.advanceTo(at, home, fresh)
-	if g == nil {
+	if g == nil || home.waits && !g.waits {
 		return prefetched{}
 	}
 
@@ -232,7 +235,7 @@ func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool
 	}
 
 	g := &group{from: from, to: from + size, node: home.Nodes[t.Preferred(home.Nodes)], signers: home.Signers,
-		pace: q.pace, fetched: now, done: make(chan struct{})}
+		waits: home.waits, pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
 	g.waiting, stopWaiting = t.UntilSilence(r.life, r.patience(home), g.node)
 	q.groups = append(q.groups, g)
@@ -296,7 +299,13 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 func (r *prefetcher) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
 	remote := r.fetcher.remote(country, home, g.node)
 	remote.compress = g.pace.Slow
-	node, err := remote.client("")
+	var how wire.Consistency
+	request := (*client.Client).Bundles
+	if g.waits {
+		how = wire.Linearizable
+		request = (*client.Client).SealedBundles
+	}
+	node, err := remote.client(how)
 	if err != nil {
 		return err
 	}
@@ -317,7 +326,7 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 
 	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.pace.Slow})
 	var texts [][]byte
-	if g.head, texts, err = node.Bundles(ctx, ids, g.policyFrom); err != nil {
+	if g.head, texts, err = request(node, ctx, ids, g.policyFrom); err != nil {
 		return err
 	}
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/klauspost/compress/gzhttp"
 
@@ -47,18 +48,20 @@ type remote struct {
 	url      string
 	next     http.RoundTripper
 	signers  *proof.Trust
-	compress bool // the network is so slow that even bundles are worth compressing
+	timeout  time.Duration // of each request
+	compress bool          // the network is so slow that even bundles are worth compressing
 
 	oneConnection bool // see Registry
 }
 
 func (f *fetcher) remote(country registry.Country, home Registry, url string) *remote {
 	return &remote{options: &f.options, state: f.countries.of(country), cache: f.store.forCountry(country, nil),
-		url: url, next: cmp.Or(home.Transport, f.options.Transport), signers: home.Signers, oneConnection: home.oneConnection}
+		url: url, next: cmp.Or(home.Transport, f.options.Transport), signers: home.Signers, oneConnection: home.oneConnection,
+		timeout: home.timeout(&f.options)}
 }
 
 func (r *remote) client(how wire.Consistency) (*client.Client, error) {
-	node, err := client.New(r.url, client.Options{Transport: r, Timeout: r.options.Timeout, Consistency: how, Long: r.takeLong})
+	node, err := client.New(r.url, client.Options{Transport: r, Timeout: r.timeout, Consistency: how, Long: r.takeLong})
 	if err != nil {
 		return nil, errorf(Invalid, "%v", err)
 	}

@@ -126,7 +126,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 		}
 		return nil
 	}
-	q := Query{Fresh: s.query.Fresh, Silence: s.query.Silence, byHash: true, Miss: throttle}
+	q := Query{Fresh: s.query.Fresh, Linearizable: s.query.Linearizable, Late: s.query.Late, Silence: s.query.Silence,
+		byHash: true, Miss: throttle}
 	a, err := s.answers.get(ctx, country, s.id, q, s.ttl)
 
 	s.mu.Lock()

@@ -36,6 +36,7 @@ type Registry struct {
 
 	oneConnection bool // this fetch and its shared steps must not open extra connections
 	inList        bool // this fetch belongs to a Batch
+	waits         bool // this fetch must include every acknowledged write: see linearizable.go
 }
 
 // basis identifies the trusted keys and the root zone that a registry's answers are verified against.

@@ -35,11 +35,15 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(r, wire.ParamPolicyFrom)
+	q, fresh, err := readQuery(r, wire.ParamPolicyFrom, wire.ParamSealed)
 	if err != nil {
 		return err
 	}
 	policyFrom, err := optionalUint(q, wire.ParamPolicyFrom)
+	if err != nil {
+		return err
+	}
+	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err
 	}
@@ -59,6 +63,11 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	if err != nil {
 		return err
 	}
+	if sealed {
+		if err := s.awaitRecords(r.Context(), ids); err != nil {
+			return err
+		}
+	}
 	at.sealed = s.sealedValue() // the header Dcann-Sealed: the size of the published log
 
 	return s.page(c, at, noEntryLimit, func(ctx context.Context, p *page) error {
@@ -71,6 +80,19 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 		}
 		return nil
 	})
+}
+
+// awaitRecords waits until the published log has all entries that the bundles of these records depend on.
+func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) error {
+	var size uint64
+	for _, id := range ids {
+		needed, err := s.state.Log().SizeFor(id, proof.Query{})
+		if err != nil {
+			return err
+		}
+		size = max(size, needed)
+	}
+	return s.awaitProvable(ctx, size)
 }
 
 // parseBundleIDs reads the body. The error's kind is Invalid or TooLarge.

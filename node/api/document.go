@@ -168,9 +168,10 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 
 // appendAccreditation writes the member "accreditation" for the newest version of an organisation that is not deactivated.
 // An earlier version gets none: it may list roles that were never accredited, and an issuer can name any version in a JWT.
+// Nor does a lookup by time: the organisation may have been suspended then.
 func appendAccreditation(dst []byte, v *state.View) []byte {
 	o := v.Organisation
-	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head {
+	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head || v.ByTime {
 		return dst
 	}
 

@@ -156,8 +156,17 @@ info:
     | `x-dcann-resolver: only` | Only resolvers return this response, header or field |
     | `x-dcann-node: always` | Nodes always send this header, but resolvers may omit it |
 
-    At a resolver, `noCache` and `consistency=linearizable` bypass the cache, and `min_index` is rejected. A 421 means that
-    the country is not in the root zone, the signed list of all registries.
+    By default, a resolver may return a record from its cache, which is about a minute old. With `consistency=linearizable`,
+    or `noCache` in DID Resolution, the response includes every write that the registries had acknowledged. The resolver must
+    prove those writes, so right after a change to the record, its strands, their providers or the policy, it waits for the
+    next checkpoint. That normally takes up to a second. If it takes longer than the resolver's `deadline`, the response is
+    503. Changes to other records cause no wait.
+
+    While a country is unreachable, a resolver returns its last verified result for up to a day, marked as stale. A key set or
+    a bare DID document has no place for that mark, so those return 503 once their proof is five minutes old. The resolver's
+    setting `max-stale` replaces both limits.
+
+    A resolver rejects `min_index`. A 421 means that the country is not in the root zone, the signed list of all registries.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -256,6 +265,11 @@ paths:
 
         A grant is a JWT whose `kid` header has the form `<passport>#<key ID>`. To check its signature, fetch this set for the
         passport that you expect, and use the key with the same `kid`.
+
+        A valid signature is not enough. Also check the grant's type, issuer, grantee, epoch and lifetime, and
+        compare its terms with your request. Only the vault knows
+        whether a grant was revoked. `docs/reference/jwt.md` in DCANN's source code has complete programs, and lists what a
+        signature does not prove.
 
         The set does not tell you whether an organisation is accredited, unless you pass `accredited`. A deactivated or erased
         record has an empty set. If a passport has moved to another country, a node returns 421.
@@ -465,8 +479,9 @@ paths:
         server-sent events if `Accept` prefers `text/event-stream`. To poll instead, use `GET /v1/events.json`.
 
         **To follow your customers,** compute the SHA-256 hash of each passport's identifier, in lower-case hexadecimal, and
-        compare it with each event's `subject`. When it matches, look up the passport again. For privacy, events never include
-        a passport's identifier or content. Events about organisations and the policy include the full signed change.
+        compare it with each event's `subject`. When it matches, look up the passport again with `consistency=linearizable`.
+        Without it, a cache or a lagging node may return the old record, and no second event follows. For privacy, events never
+        include a passport's identifier or content. Events about organisations and the policy include the full signed change.
 
         A customer's vault URL also changes when the provider updates its endpoint or loses its accreditation, so watch for
         the provider's `id` too, in the provider's country. In an `accepted` or `withdrawn` event, `subject` identifies the
@@ -1289,6 +1304,7 @@ paths:
           schema: {$ref: "#/components/schemas/Count"}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
@@ -1341,6 +1357,7 @@ paths:
           schema: {$ref: "#/components/schemas/Count"}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
@@ -1801,9 +1818,10 @@ components:
       name: sealed
       in: query
       description: >-
-        Set to `true` to wait until the write is covered by a published checkpoint, so that it can be proved. For a bundle
-        request, `true` waits until a published checkpoint covers every write on this node. This normally takes up to a second. If
-        it takes more than 10 seconds, the request returns 503, but the write has still been accepted.
+        Set to `true` to wait until the write is covered by a published checkpoint, so that it can be proved. For a record's
+        bundle, `true` waits for this node's writes that the bundle depends on: those of the record, the policy, and the acceptances
+        and local providers of the strands that it shows. For a subject's bundle, it waits for every write on this node. This
+        normally takes up to a second. If it takes more than 10 seconds, the request returns 503, but the write has still been accepted.
       schema: {type: boolean, default: false}
     did:
       name: did
@@ -1837,7 +1855,8 @@ components:
       in: query
       description: >-
         Returns the version that was current at the end of this second, such as `2026-11-21T12:00:00Z`. Use UTC with `Z` and
-        no fractions. Services still reflect the current state.
+        no fractions. Services still reflect the current state. The metadata has no `accreditation`, because only the current
+        one is known here. For past decisions, read the organisation's events.
       schema: {$ref: "#/components/schemas/Second"}
     hint:
       name: hint
@@ -1849,7 +1868,7 @@ components:
     noCache:
       name: noCache
       in: query
-      description: Set to `true` to bypass the cache. The read is then `linearizable`, unless you also set `consistency`.
+      description: Set to `true` to bypass the cache. The read is then `linearizable`, unless you set `consistency` at a node.
       schema: {type: boolean}
     expandRelativeUrls:
       name: expandRelativeUrls

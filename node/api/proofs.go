@@ -171,7 +171,8 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 		}
 	}
 
-	return s.bundle(c, q, fresh, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
+	needed := func() (uint64, error) { return s.state.Log().SizeFor(id, want) }
+	return s.bundle(c, q, fresh, needed, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
 		}
@@ -229,7 +230,10 @@ func (s proofHandlers) subjectBundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.bundle(c, q, fresh, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
+
+	// A hash does not say which entries its subject has, and a wait for only those would reveal the changes of a private strand.
+	needed := func() (uint64, error) { return s.state.NextPosition(), nil }
+	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
 	})
 }
@@ -240,8 +244,8 @@ type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 // bundle sends the bundle that prove builds. Most bundles are short, and are built at once. A bundle that turns out to be long
 // is built again as a page (pages.go), which waits in a queue, and pauses while the machine is overloaded.
 //
-// If the query has sealed=true, bundle first waits until a published checkpoint covers all entries that this node has.
-func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, prove prover) error {
+// If the query has sealed=true, bundle first waits until the published log has the size that needed returns.
+func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, needed func() (uint64, error), prove prover) error {
 	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err
@@ -250,12 +254,14 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	if err != nil {
 		return err
 	}
-	if sealed && !s.awaitPublished(c.Request().Context(), s.state.NextPosition()) {
-		if s.state.Log().Published() == nil {
-			return state.ErrUnpublished
+	if sealed {
+		size, err := needed()
+		if err != nil {
+			return err
 		}
-		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
-			"if this persists, the leader's log output says why")
+		if err := s.awaitProvable(c.Request().Context(), size); err != nil {
+			return err
+		}
 	}
 
 	at.sealed = s.sealedValue()
@@ -309,6 +315,18 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 		return nil, err
 	}
 	return b.JSON(), nil
+}
+
+// awaitProvable is awaitPublished for a bundle. The error's kind is Unavailable.
+func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
+	switch {
+	case s.awaitPublished(ctx, size):
+		return nil
+	case s.state.Log().Published() == nil:
+		return state.ErrUnpublished
+	}
+	return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
+		"if this persists, the leader's log output says why")
 }
 
 // awaitPublished waits until the published log has at least this size. It returns false after Config.SealWait.

@@ -50,9 +50,12 @@ type lookup struct {
 	id      registry.ID
 	version registry.OpID
 	time    registry.Millis
-	fresh   bool             // bypass all caches
+	fresh   bool             // include every acknowledged write
 	hint    registry.Country // only for a resolver: the country to ask first
 	batch   *resolver.Batch  // only for a resolver; can be nil
+
+	// unmarked says that the body of the response has no place to say that it is stale.
+	unmarked bool
 
 	// forDocument says that the view is for a DID document, which must not list keys that were stolen. To find these, a node
 	// may have to read an organisation's whole history.

@@ -141,10 +141,11 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	}
 
 	v, err := s.records.view(c.Request(), lookup{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh,
-		hint: req.hint, forDocument: true})
+		hint: req.hint, forDocument: true, unmarked: req.isBare()})
 	if err != nil {
 		return at.markNotFound(c, err)
 	}
+	v.ByTime = req.versionTime != 0
 	if v.Status == registry.Moved {
 		return movedAway(v)
 	}

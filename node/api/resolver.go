@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -45,6 +46,10 @@ type ResolverConfig struct {
 	// NodeTimeout is the Resolver's Options.Silence. If it is set, the message of a timeout names it.
 	NodeTimeout time.Duration
 
+	// MaxUnmarkedAge is the greatest age of a key set or a bare DID document, whose body cannot show that it is stale. Default
+	// proof.MaxAge.
+	MaxUnmarkedAge time.Duration
+
 	// MissesPerSecond is the sustained rate of cache misses that one address may cause. The burst allows for a whole batch.
 	// One identifier may use a tenth of both. Negative: no limit.
 	MissesPerSecond int
@@ -60,6 +65,7 @@ const (
 // records, their keys and bundles, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	applyDefault(&rc.Deadline, DefaultDeadline)
+	applyDefault(&rc.MaxUnmarkedAge, proof.MaxAge)
 	p := &resolverRecords{sharedState: newSharedState(config, log), ResolverConfig: rc}
 	applyDefault(&rc.MissesPerSecond, DefaultMissesPerSecond)
 	if rc.MissesPerSecond > 0 {
@@ -80,12 +86,28 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
 	s.registerIndex(p.index)
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
-		s.echo.RouteNotFound(path, func(echo.Context) error {
-			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver serves only the paths that "+
-				"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")}
-		})
+		s.echo.RouteNotFound(path, s.notServedByResolver)
 	}
 	return s, nil
+}
+
+// notServedByResolver answers a request for a node's route. It also gets those with a wrong method, because its wildcard matches them.
+func (s *Server) notServedByResolver(c echo.Context) error {
+	var allowed []string
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
+		other := s.echo.NewContext(c.Request(), nil)
+		s.echo.Router().Find(method, echo.GetPath(c.Request()), other)
+		if !strings.HasSuffix(other.Path(), "*") {
+			allowed = append(allowed, method)
+		}
+	}
+
+	if allowed != nil {
+		c.Set(echo.ContextKeyHeaderAllow, strings.Join(allowed, ", "))
+		return echo.ErrMethodNotAllowed
+	}
+	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver serves only the paths that "+
+		"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")}
 }
 
 // missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers the largest batch of passports,
@@ -126,7 +148,7 @@ func (p *resolverRecords) ready() health {
 func (p *resolverRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
 		return asOf{}, invalid("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
-			"which bypasses its cache")
+			"which includes every acknowledged write")
 	}
 	return asOf{}, nil
 }
@@ -163,6 +185,11 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	} else if err != nil {
 		return nil, resolverRefusal(w.id, p.withLimit(err, began))
 	}
+	if w.unmarked {
+		if err := p.dropOutdated(found); err != nil {
+			return nil, err
+		}
+	}
 
 	v := viewOf(found)
 	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: incomplete(v),
@@ -171,9 +198,35 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	return v, err
 }
 
+// dropOutdated applies MaxUnmarkedAge. It refuses an older record, and withholds the endpoints of an older foreign provider.
+func (p *resolverRecords) dropOutdated(found *resolver.Result) error {
+	isOutdated := func(proved resolver.Proof) bool {
+		return proved.Stale && time.Duration(p.now()-proved.AsOf.Millis())*time.Millisecond > p.MaxUnmarkedAge
+	}
+
+	own, hasForeign := found.Proofs[found.ID]
+	if !hasForeign {
+		own = found.Proof
+	}
+	if isOutdated(own) && found.Status == registry.Active {
+		return &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second, Detail: fmt.Sprintf(
+			"the registry of %s has served no proof for over %v, and this response cannot show that it is stale: "+
+				"try again, or read the record or the DID resolution result, which can", found.ID, p.MaxUnmarkedAge)}
+	}
+
+	for i := range found.Strands {
+		if s := &found.Strands[i]; isOutdated(found.Proofs[s.Provider]) {
+			s.Accepted = false
+			s.Endpoint = nil
+			s.Withheld = registry.CountryUnreachable
+		}
+	}
+	return nil
+}
+
 // query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup, stamp *resolver.Stamp) resolver.Query {
-	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
+	return resolver.Query{Version: w.version, Time: w.time, Linearizable: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
 		Miss: func(registry.Country) error { return p.miss(r, w.id) }}
 }
 

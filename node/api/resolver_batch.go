@@ -122,8 +122,8 @@ func (b *fetchedBatch) writeTo(w lineWriter) error {
 		line := &b.lines[i]
 		w.withoutDeadline(func() {
 			<-line.done
-			if line.text == nil { // it was not buffered, but its record is in the resolver's cache by now
-				out = b.appendResolved(out, b.request, b.ids[i], lookup{hint: b.how.hint}, b.requestID)
+			if line.text == nil { // it was not buffered. The cache has its record by now, but an outdated one if the lookup has failed
+				out = b.appendResolved(out, b.request, b.ids[i], lookup{hint: b.how.hint, fresh: b.how.fresh}, b.requestID)
 			}
 		})
 		out = append(out, line.text...)

@@ -33,10 +33,11 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 		return err
 	}
 	w := lookup{id: id, version: want.Version, hint: registry.Country(q.Get(wire.ParamHint))}
-	// sealed=true asks for a proof of the newest state, so it bypasses the cache. Without it, the consistency level decides.
-	if w.fresh, err = parseBool(q, wire.ParamSealed, fresh.level == wire.Linearizable); err != nil {
+	sealed, err := parseBool(q, wire.ParamSealed, false)
+	if err != nil {
 		return err
 	}
+	w.fresh = sealed || fresh.level == wire.Linearizable
 	if _, err := p.readBarrier(r.Context(), fresh); err != nil {
 		return err
 	}

@@ -35,6 +35,7 @@ type twoCountries struct {
 	homeSuspended          atomic.Bool                      // lets the resolver search the other countries
 	firstSearched          atomic.Pointer[registry.Country] // the first other country that was looked up after that
 	delay                  atomic.Int64                     // of each lookup, in nanoseconds
+	paused                 atomic.Bool                      // neither country can publish a checkpoint
 }
 
 // Registry tells the resolver where a country's nodes are, and injects the chosen failure.
@@ -76,11 +77,16 @@ const noMissLimit = -1
 // newTwoCountries starts both registries and the resolver. misses is the resolver's MissesPerSecond.
 // The home country is zz, and the one abroad is xb.
 func newTwoCountries(t *testing.T, misses int) *twoCountries {
+	const backoff = false
+	return startTwoCountries(t, misses, backoff)
+}
+
+func startTwoCountries(t *testing.T, misses int, backoff bool) *twoCountries {
 	b, lines := new(twoCountries), "quorum none\n"
 	for code, slot := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
 		key := testkit.Key()
 		lines += "log " + rogue.Must(notary.VerifierKey("registry.example/"+string(code), key.Public())) + "\n"
-		*slot = newFixture(t, fixtureOptions{signer: key,
+		*slot = newFixture(t, fixtureOptions{signer: pausableSigner{key, &b.paused},
 			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
 			zone:   func(registry.Country) (*proof.Trust, error) { return b.trust.Load(), nil },
 			api: func(c *Config) {
@@ -92,7 +98,7 @@ func newTwoCountries(t *testing.T, misses int) *twoCountries {
 	}
 
 	b.trust.Store(rogue.Must(proof.ParseTrust([]byte(lines))))
-	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Transport: memnet.Transport(),
+	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Backoff: backoff, Transport: memnet.Transport(),
 		Now: func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }})
 	t.Cleanup(r.Close)
 
@@ -234,6 +240,12 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil))
 		if !bytes.Contains(a.body, []byte("use a registry node")) {
 			t.Errorf("a route that only nodes serve: got %s, want the advice to use a node", a.body)
+		}
+		for _, wrong := range [][2]string{{http.MethodPost, path}, {http.MethodPut, path + "/jwks"}, {http.MethodGet, wire.PathResolve}} {
+			a := rogue.Must(b.resolver.exchange(wrong[0], wrong[1], nil, nil))
+			if allow := a.Header.Get("Allow"); a.StatusCode != http.StatusMethodNotAllowed || allow == "" || strings.Contains(allow, wrong[0]) {
+				t.Errorf("%s: got %d with Allow %q, want 405 with the right methods", wrong, a.StatusCode, allow)
+			}
 		}
 		if log := b.resolver.log.String(); strings.Contains(log, "did:") {
 			t.Errorf("the log names a record: %s", log)

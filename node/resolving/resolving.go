@@ -70,7 +70,8 @@ type Config struct {
 	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
 	MinFree uint64
 
-	// These are as in resolver.Options. NodeTimeout is its Silence. Default: DefaultNodeTimeout.
+	// These are as in resolver.Options. NodeTimeout is its Silence. Default: DefaultNodeTimeout. MaxStale is a day by default, but
+	// then five minutes for key sets and bare DID documents.
 	Refresh, MaxStale, NodeTimeout time.Duration
 	Follow                         []registry.Country
 
@@ -109,6 +110,7 @@ type Server struct {
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.Zone.Dir = federation.Dir(filepath.Join(c.Data, "zone"))
 	c.HTTP.Metrics = prometheus.NewRegistry()
+	maxUnmarkedAge := c.MaxStale // 0 selects the shorter default of package api
 	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
 	c.NodeTimeout = cmp.Or(c.NodeTimeout, DefaultNodeTimeout)
 	if c.Zone.Now == nil {
@@ -150,7 +152,8 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
-		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, Role: c.Role, Countries: s.countryCodes}, log)
+		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge, Role: c.Role,
+		Countries: s.countryCodes}, log)
 	if err != nil {
 		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())

@@ -79,7 +79,16 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 //
 // The errors are those that every read can have.
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
-	r := c.read(fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom))
+	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom), ids)
+}
+
+// SealedBundles is Bundles, but the node first waits until all that it shows is published. A node before 0.20.0 refuses the request.
+func (c *Client) SealedBundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
+	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d&%s=true", wire.PathBundles, wire.ParamPolicyFrom, policyFrom, wire.ParamSealed), ids)
+}
+
+func (c *Client) bundles(ctx context.Context, path string, ids []registry.ID) (head *proof.Bundle, parts [][]byte, err error) {
+	r := c.read(path)
 	r.method = http.MethodPost
 	r.typ = wire.TypeJSON
 	r.accept = wire.TypeNDJSON
@@ -131,7 +140,7 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 }
 
 // SubjectBundle fetches the proof of what the map says of any subject. That of the policy has its history.
-// sealed and the errors are as for Bundle.
+// With sealed, the node first waits until all its entries are published, whatever they are about. The errors are as for Bundle.
 func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed bool) (*proof.Bundle, error) {
 	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, sealed)
 	a, err := c.fetch(ctx, c.read(path).expecting(formBundle, proof.MaxBundle))

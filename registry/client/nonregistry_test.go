@@ -38,6 +38,7 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 	calls := map[string]func(*Client) error{
 		"Bundle":         func(c *Client) error { _, _, err := c.Bundle(ctx, someID, proof.Query{}, false); return err },
 		"Bundles":        func(c *Client) error { _, _, err := c.Bundles(ctx, ids, 0); return err },
+		"SealedBundles":  func(c *Client) error { _, _, err := c.SealedBundles(ctx, ids, 0); return err },
 		"CheckGrowth":    func(c *Client) error { return c.CheckGrowth(ctx, older, newer) },
 		"Checkpoint":     func(c *Client) error { return errorOf(c.Checkpoint(ctx)) },
 		"CheckpointKey":  func(c *Client) error { return errorOf(c.CheckpointKey(ctx)) },

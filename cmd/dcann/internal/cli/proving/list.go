@@ -34,10 +34,13 @@ const provingAtOnce = 16
 // it ends the list.
 func (p *Prover) Each(keepGoing bool) lists.Resolver {
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
-		r, err := p.resolveWith(ctx, func(q resolver.Query) (*resolver.Result, error) {
-			q.Batch = batch
-			return p.findRow(ctx, it.ID, q, keepGoing)
-		})
+		var current bool
+		q := resolver.Query{Hint: p.Hint, Batch: batch, Miss: func(country registry.Country) (err error) {
+			current, err = p.awaitSeal(ctx, country)
+			return err
+		}}
+		r, err := p.findRow(ctx, it.ID, q, keepGoing)
+		r, err = p.outcome(r, err, current)
 		switch {
 		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
 			return lists.Answer{}, cmp.Or(ctx.Err(), err)

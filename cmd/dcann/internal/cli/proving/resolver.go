@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -46,7 +47,8 @@ type Prover struct {
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
 	dir      resolver.Dir         // empty without a wallet directory
-	Waited   sync.Map             // country -> *sealWait
+	Waited   sync.Map             // country -> *sealWait; for lists
+	forList  bool                 // the command resolves a list
 	outages  *retrywindow.Windows // for lists
 
 	Hint     registry.Country     // --hint
@@ -82,7 +84,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 }
 
 // followZone refreshes the root zone. Meanwhile it connects to the countries of the first records, by the stored copy of the
-// zone, and waits there for the next checkpoint. That request names no record, and its answer is not used.
+// zone. For a list, it also waits there for the next checkpoint. That request names no record, and its answer is not used.
 func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.StoredZone()
@@ -105,12 +107,18 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 // New returns a Prover. first are the records that the command is about to resolve, if it knows them. The error is cli.ErrNoTrust if
 // there is neither a root zone nor a trust file. The caller closes its Resolver.
 func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
-	return NewWithBackoff(ctx, s, false, first...)
+	return newProver(ctx, &Prover{session: s}, false, first)
 }
 
-// NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
-func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
-	p = &Prover{session: s, dir: s.ResolverDir(), outages: retrywindow.New(s.Retry)}
+// NewForList is New for a command that calls Each. With backoff, a country that does not answer is asked less and less often.
+func NewForList(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (*Prover, error) {
+	return newProver(ctx, &Prover{session: s, forList: true}, backoff, first)
+}
+
+func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID) (_ *Prover, err error) {
+	s := p.session
+	p.dir = s.ResolverDir()
+	p.outages = retrywindow.New(s.Retry)
 	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
 		return nil, err
 	}
@@ -126,21 +134,23 @@ func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first
 	return p, nil
 }
 
-// Resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
+// Resolve returns a proved record, also one that is gone. It waits until the record's last changes are published, but for no others.
+// It tries again for so long if no node answers.
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
-	return p.resolveWith(ctx, func(q resolver.Query) (*resolver.Result, error) {
-		return program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
+	var late atomic.Bool
+	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
+	r, err := program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) {
+		late.Store(false)
+		return p.Resolver.Find(ctx, string(id), q)
 	})
+	if err == nil && late.Load() {
+		p.session.Say("WARNING: the registry is late in publishing, so the proof of %s may lack its last changes", id)
+	}
+	return p.outcome(r, err, !late.Load())
 }
 
-// resolveWith calls find with the command's query, and words its error for the user.
-func (p *Prover) resolveWith(ctx context.Context, find func(resolver.Query) (*resolver.Result, error)) (*resolver.Result, error) {
-	var current bool
-	q := resolver.Query{Hint: p.Hint, Miss: func(country registry.Country) (err error) {
-		current, err = p.awaitSeal(ctx, country)
-		return err
-	}}
-	r, err := find(q)
+// outcome words the error of a lookup for the user. current says that the result includes every acknowledged write.
+func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
 		r = e.Result

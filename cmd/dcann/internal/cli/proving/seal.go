@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file waits once for the next checkpoint of each country, so that a command finds a change that was made a moment ago.
+// This file waits once for the next checkpoint of each country, so that a list shows a change that was made a moment ago. For
+// a single record, the same request waits for nothing, and only opens the connection.
 //
 // The wait is only a convenience, and nothing in its response is used. If it fails, the lookup that follows contacts the same nodes,
 // and reports the cause. Only a timeout matters: a proved absence may then be out of date.
@@ -67,9 +68,8 @@ func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, countr
 		ctx, cancel := context.WithTimeout(ctx, p.sealTimeout(len(home.Nodes)))
 		defer cancel()
 
-		const awaitPublication = true
 		var noSubject merkle.Key // its proof is small, and reveals nothing about the command
-		_, err := nodes.SubjectBundle(ctx, noSubject, awaitPublication)
+		_, err := nodes.SubjectBundle(ctx, noSubject, p.forList)
 		wait.timedOut = err != nil && ctx.Err() != nil
 	})
 	return wait, nil

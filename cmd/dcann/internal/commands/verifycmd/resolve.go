@@ -30,8 +30,8 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	s.Zone.Add(f)
 }
 
-// prover returns cli.ErrNoTrust if answers are not to be verified. first is as for proving.New.
-func (r *resolveFlags) prover(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (*proving.Prover, error) {
+// prover returns cli.ErrNoTrust if answers are not to be verified. open calls proving.New or proving.NewForList.
+func (r *resolveFlags) prover(open func() (*proving.Prover, error)) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
@@ -43,7 +43,7 @@ func (r *resolveFlags) prover(ctx context.Context, s *program.Session, backoff b
 		return nil, cli.ErrNoTrust
 	}
 
-	p, err := proving.NewWithBackoff(ctx, s, backoff, first...)
+	p, err := open()
 	if err == nil {
 		p.Hint = hint
 	}
@@ -147,7 +147,12 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		first = append(first, id)
 	}
 
-	p, err := opts.prover(ctx, s, opts.keepGoing, first...)
+	p, err := opts.prover(func() (*proving.Prover, error) {
+		if one {
+			return proving.New(ctx, s, first...)
+		}
+		return proving.NewForList(ctx, s, opts.keepGoing, first...)
+	})
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()

@@ -1,0 +1,93 @@
+package state
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// SizeFor returns the size that the published log needs for Bundle to show every write that this node has applied. Only the
+// entries that the bundle depends on count: those of the policy, of the record, and of the acceptances and local providers of the
+// strands that it shows. A private strand counts only if q discloses it, or a wait for the log would reveal its changes.
+func (l Log) SizeFor(id registry.ID, q proof.Query) (uint64, error) {
+	snap := l.s.snapshot()
+	defer snap.close()
+	r := committed{snap.Snapshot}
+
+	last, err := lastPolicyPosition(r, l.s.Policy())
+	if err != nil {
+		return 0, err
+	}
+	rec, err := loadRecord(r, id)
+	if err != nil || rec == nil {
+		return last + 1, err
+	}
+	last = max(last, rec.Position) // which includes the acceptances of public strands
+
+	providers, err := publicProviders(r, rec, q.Version != "")
+	if err != nil {
+		return 0, err
+	}
+	for _, d := range q.Disclosures {
+		providers[d.Strand.Provider] = true
+		accepted, err := lastAcceptancePosition(r, rec, d.Digest)
+		if err != nil {
+			return 0, err
+		}
+		last = max(last, accepted)
+	}
+
+	for provider := range providers {
+		local, err := loadRecord(r, provider)
+		if err != nil {
+			return 0, err
+		}
+		if local != nil {
+			last = max(last, local.Position)
+		}
+	}
+	return last + 1, nil
+}
+
+// lastPolicyPosition returns the position of the newest policy in the journal, or 0 if it has none. policy may be nil.
+func lastPolicyPosition(r reader, policy *registry.Policy) (uint64, error) {
+	var first uint64
+	found, err := r.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })
+	if err != nil || !found || policy == nil {
+		return 0, err
+	}
+
+	var row statementRow
+	_, err = r.view(policyEntryKey(policy.Version-first), func(v []byte) error { return decodeRow(v, &row) })
+	return row.Position, err
+}
+
+// lastAcceptancePosition returns the position of the last statement about a strand in force, or 0 if there is none.
+func lastAcceptancePosition(r reader, rec *record, digest registry.Digest) (uint64, error) {
+	strand := rec.strand(digest)
+	if strand == nil || strand.Accepted == nil {
+		return 0, nil
+	}
+
+	var row statementRow
+	_, err := r.view(rec.ref.acceptance(digest.Bytes(), strand.Accepted.Count-1), func(v []byte) error { return decodeRow(v, &row) })
+	return row.Position, err
+}
+
+// publicProviders returns the providers of a record's public strands. With past, it includes those of earlier versions.
+func publicProviders(r committed, rec *record, past bool) (map[registry.ID]bool, error) {
+	providers := map[registry.ID]bool{}
+	if past {
+		strands, err := publicStrands(r, rec)
+		for _, s := range strands {
+			providers[s.Strand.Provider] = true
+		}
+		return providers, err
+	}
+
+	for i := range rec.Strands {
+		if s := &rec.Strands[i]; s.public() {
+			providers[s.Strand.Provider] = true
+		}
+	}
+	return providers, nil
+}
