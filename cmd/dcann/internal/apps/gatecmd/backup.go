@@ -82,7 +82,7 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 
 	o.output.AddTo(c)
 	o.output.AddIncrementalFlag(c, "journal-every",
-		"with --every: also back up the journal at this `interval`; a backup directory also gets an unencrypted copy")
+		"with --every: also back up the journal at this `interval`")
 	return c
 }
 
