@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/didproblem"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -185,6 +186,10 @@ func (n *Node) apiConfig(s *session) api.Config {
 		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold, Contact: n.config.Contact,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
+		Witnesses: func(country registry.Country) *proof.Trust {
+			trust, _ := n.witnessesOf(country)
+			return trust
+		},
 		Warnings: func() []string { return n.publicWarnings(s) },
 		Role:     func() string { return n.role(s) },
 		Voters: func() api.Voters {

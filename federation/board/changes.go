@@ -93,13 +93,15 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 }
 
 // changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed. A key
-// that the entry has already, or once had as a successor, is not a new operator's.
+// that was a successor before is not a new operator's. Nor is a listed key, unless it comes with a new host: the previous operator
+// may have listed it as a spare.
 func changesOperator(before, after *federation.Country) bool {
-	known := slices.Clone(before.Accreditation)
-	for _, l := range before.Logs {
-		known = append(known, l.Successor)
-	}
-	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool { return l.Successor != "" && !slices.Contains(known, l.Successor) })
+	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool {
+		wasSuccessor := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return old.Successor == l.Successor })
+		hasOldHost := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return hostOf(old) == hostOf(l) })
+		isOwn := hasOldHost && slices.Contains(before.Accreditation, l.Successor)
+		return l.Successor != "" && !wasSuccessor && !isOwn
+	})
 }
 
 // changesLog reports whether a country signs a log under another name than before, as it does after a restore.
@@ -108,15 +110,25 @@ func changesLog(before, after *federation.Country) bool {
 	return slices.ContainsFunc(currentOrigins(after), func(origin string) bool { return !slices.Contains(old, origin) })
 }
 
-// currentOrigins returns the names of the logs that a country signs. A log's key has the form ORIGIN+HASH+KEY.
+// currentOrigins returns the names of the logs that a country signs.
 func currentOrigins(c *federation.Country) (origins []string) {
 	for _, l := range c.Logs {
 		if !l.Ended {
-			origin, _, _ := strings.Cut(l.Key, "+")
-			origins = append(origins, origin)
+			origins = append(origins, originOf(l))
 		}
 	}
 	return origins
+}
+
+// originOf returns the name of a log, whose key has the form ORIGIN+HASH+KEY.
+func originOf(l federation.Log) string {
+	origin, _, _ := strings.Cut(l.Key, "+")
+	return origin
+}
+
+func hostOf(l federation.Log) string {
+	host, _, _ := strings.Cut(l.Key, "/")
+	return host
 }
 
 // textLines collects formatted lines of output.

@@ -3955,6 +3955,11 @@ components:
             `true` if this node has been restored or recovered, and no leader has started the new log yet. During that time,
             `logOrigin` and `checkpointKey` describe the log that has ended. Absent if the node cannot tell, as in releases before
             0.17.0.
+        witnesses:
+          type: string
+          description: >-
+            The `witness`, `group` and `quorum` lines of a trust file for this log, without URLs. Absent if the node knows no
+            witnesses. Like `checkpointKey`, this is only the node's claim, so compare it with the operator's published file.
         formerCheckpoints:
           type: array
           description: The last known checkpoint of each log that was ended by a restore or recovery.

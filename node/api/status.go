@@ -48,13 +48,21 @@ func (s statusHandlers) registry(c echo.Context) error {
 	if i := s.state.Incarnations().Present(); i.Number > 0 {
 		incarnation = &wire.Incarnation{Number: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}
+
+	var witnesses string
+	if s.config.Witnesses != nil {
+		if trust := s.config.Witnesses(p.Country); trust != nil {
+			witnesses = trust.QuorumLines()
+		}
+	}
+
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return writeJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
 		Incarnation: incarnation, Federated: s.state.Federated(), RestorePending: restorePending,
 		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
-		Policy: *p, Withheld: withheld,
+		Policy: *p, Withheld: withheld, Witnesses: witnesses,
 		Limits: wire.Limits{
 			OperationBytes: wire.MaxOperation, StatementBytes: wire.MaxStatement,
 			ResolveIDs: wire.MaxResolve, ResolveBytes: wire.MaxResolveBytes,

@@ -190,6 +190,10 @@ type Registry struct {
 	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell.
 	RestorePending *bool `json:"restorePending,omitzero"`
 
+	// Witnesses has the lines of a trust file that define the log's witnesses and their quorum, without URLs. It is empty if the
+	// node knows no witnesses, and before 0.20.0.
+	Witnesses string `json:"witnesses,omitzero"`
+
 	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. It may be empty.
 	Contact string `json:"contact,omitzero"`
 }

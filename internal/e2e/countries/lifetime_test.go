@@ -16,11 +16,11 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -37,9 +37,11 @@ func TestFederationLifetime(t *testing.T) {
 		f.step("admit the second country", func() { f.admit("") })
 		f.step("admit the third country", func() { f.admit("--need-witnesses 2") })
 		f.step("add a spare accreditation key", f.addSpareKey)
+		f.step("publish two overlapping entries", f.publishOverlappingEntries)
 		f.step("rotate the checkpoint key", f.rotateCheckpointKey)
 		f.step("rebuild a voter", f.rebuildVoter)
 		f.step("replace an auditor's key", f.replaceAuditorKey)
+		f.step("withdraw a key", f.withdrawKey)
 		f.step("restore", f.restoreAfterRotation)
 		f.step("take over", f.takeOver)
 		f.step("add the successor's spare key", f.addSpareKey)
@@ -61,6 +63,8 @@ type lifetime struct {
 	first   *country
 	cluster string // the directory of dcann cluster init
 	witness string // KEY@URL
+	entries int    // how many it has made
+	waiting string // an entry that the board has not published
 }
 
 // foundFederation starts one country with three voters and three auditors, of which two must cosign.
@@ -157,16 +161,58 @@ func (f *lifetime) await(url, text string) {
 	})
 }
 
-// entry follows "Your zone entry" for the first country.
-func (f *lifetime) entry(flags string) (entry federation.Country) {
-	text := f.dcann("zone entry --retry 3m --cluster %s --operator %[1]s --contact %[1]s --cosigner %s %s", f.cluster, f.witness, flags)
-	f.must(json.Unmarshal([]byte(text), &entry))
-	return entry
+// entry follows "Your zone entry" for the first country. It returns the entry's file.
+func (f *lifetime) entry(flags string) string {
+	f.entries++
+	file := fmt.Sprintf("entry-%d.json", f.entries)
+	text := f.dcann("zone entry --retry 3m --cluster %s %s", f.cluster, flags)
+	f.must(os.WriteFile(f.path(file), []byte(text), 0o600))
+	return file
 }
 
-func (f *lifetime) publish(entry federation.Country) {
-	f.must(os.WriteFile(f.path("entry.json"), rogue.Must(json.Marshal(entry)), 0o600))
-	f.decideWithoutKeyWarning("--country entry.json")
+func (f *lifetime) publish(entry string) { f.decideWithoutKeyWarning("--country %s", entry) }
+
+// expectRefused checks that the board cannot propose an entry, for this reason.
+func (f *lifetime) expectRefused(entry, reason string) {
+	said, err := f.try("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
+	if err == nil || !strings.Contains(said+err.Error(), reason) {
+		f.must(fmt.Errorf("zone propose: got %s, %v, want a refusal with %q", said, err, reason))
+	}
+}
+
+// published returns the first country as the zone has it.
+func (f *lifetime) published() *federation.Country {
+	return rogue.Must(board.Published(federation.Dir(f.path("zone")), nil)).Find(f.first.code)
+}
+
+// currentLogs returns the keys of the first country's logs that have not ended.
+func (f *lifetime) currentLogs() (keys []string) {
+	for _, l := range f.published().Logs {
+		if !l.Ended {
+			keys = append(keys, l.Key)
+		}
+	}
+	return keys
+}
+
+// publishOverlappingEntries makes two entries before the board has met. Neither may undo the other, or remove the witness.
+func (f *lifetime) publishOverlappingEntries() {
+	f.dcann("key new --out xa/stolen.pem")
+	contact := f.entry("--contact desk")
+	key := f.entry("--add-accreditation-key xa/stolen.pem")
+	f.publish(key)
+	f.publish(contact)
+
+	if c := f.published(); c.Contact != "desk" || len(c.Accreditation) != 3 || c.Cosigner.Key == "" {
+		f.must(fmt.Errorf("the zone has %+v, want the new contact, three accreditation keys and the witness", c))
+	}
+	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem,xa/stolen.pem")
+}
+
+// withdrawKey follows "Withdrawing an accreditation key", but the board has not met when the registry is lost.
+func (f *lifetime) withdrawKey() {
+	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem")
+	f.waiting = f.entry("")
 }
 
 // config returns the flag for the settings of one of the first country's nodes.
@@ -187,9 +233,7 @@ func (f *lifetime) addSpareKey() {
 	spare := f.cluster + "/accreditation-2.pem"
 	f.dcann("key new --out %s", spare)
 
-	entry := f.entry("")
-	entry.Accreditation = append(entry.Accreditation, f.publicKey(spare))
-	f.publish(entry)
+	f.publish(f.entry("--add-accreditation-key " + spare))
 	f.submitPolicy("--accreditation %s/accreditation.pem,%s", f.cluster, spare)
 }
 
@@ -200,14 +244,12 @@ func (f *lifetime) publicKey(file string) jws.Multikey {
 // rotateCheckpointKey follows "Changing the checkpoint key".
 func (f *lifetime) rotateCheckpointKey() {
 	f.dcann("key new --out next-key.pem")
-	trust := f.dcann("trust --key next-key.pem --origin xa.example/xa")
-	next := rogue.Must(proof.ParseTrust([]byte(trust + "\n"))).Logs()[0].Keys[0]
+	f.publish(f.entry("--add-checkpoint-key next-key.pem"))
+	keys := f.currentLogs()
+	f.submitPolicy("--checkpoint %s", strings.Join(keys, ","))
 
-	entry := f.entry("")
-	old := entry.Logs[0].Key
-	entry.Logs = append(entry.Logs, federation.Log{Key: next})
-	f.publish(entry)
-	f.submitPolicy("--checkpoint %s,%s", old, next)
+	// An entry about something else must not end the key that the nodes are about to use.
+	f.publish(f.entry("--contact operations"))
 
 	key := rogue.Must(os.ReadFile(f.path("next-key.pem")))
 	for i, p := range f.first.nodes {
@@ -218,8 +260,11 @@ func (f *lifetime) rotateCheckpointKey() {
 		f.dcann("health --retry 3m %s", p.url())
 	}
 
-	f.submitPolicy("--checkpoint %s", next)
+	f.submitPolicy("--checkpoint %s", keys[1])
 	f.publish(f.entry(""))
+	if now := f.currentLogs(); !slices.Equal(now, keys[1:]) {
+		f.must(fmt.Errorf("the zone has the checkpoint keys %s, want only %s", now, keys[1]))
+	}
 }
 
 // stop ends a server as systemctl does.
@@ -311,9 +356,12 @@ func (f *lifetime) restoreAfterRotation() {
 		f.must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
 	}
 
-	entry := f.entry("")
-	f.publish(entry)
-	f.submitPolicy("--checkpoint %s", entry.Logs[0].Key)
+	// The policy cannot be verified now, so the operator names the withdrawn key.
+	f.decide("--country %s", f.entry("--drop-key xa/stolen.pem"))
+	f.lookups.noteDecision()
+	f.expectRefused(f.waiting, "would revive")
+
+	f.submitPolicy("--checkpoint %s", f.currentLogs()[0])
 	f.expectBothKeys()
 }
 
@@ -331,7 +379,7 @@ func (f *lifetime) takeOver() {
 	f.first.client = rogue.Must(client.New(heir.url(), clientOptions))
 	f.restoreFrom(backup)
 
-	f.publish(f.entry("--successor heir/accreditation.pem --registry " + heir.url()))
+	f.publish(f.entry("--successor heir/accreditation.pem --operator heir --contact heir --cosigner " + f.witness + " --registry " + heir.url()))
 	f.awaitZone(heir)
 	f.submitPolicy("--successor")
 }

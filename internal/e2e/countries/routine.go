@@ -53,7 +53,7 @@ func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federa
 	a.must(json.Unmarshal(rogue.Must(os.ReadFile(a.path(file))), &entry))
 	edit(&entry)
 	a.must(os.WriteFile(a.path(file), rogue.Must(json.Marshal(entry)), 0o600))
-	a.decide("--country %s", file)
+	a.decide("--overwrite --country %s", file)
 	return entry
 }
 

@@ -10,11 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/go-json-experiment/json"
-
-	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // auditedCountry is a new country of three servers, each with a node and an auditor, under the default quorum.
@@ -29,7 +25,7 @@ type auditedCountry struct {
 func newAuditedCountry(s *sitetest.Site) *auditedCountry {
 	c := &auditedCountry{Site: s, nodes: s.InitCluster("xa", 3), auditors: map[string]string{}}
 	s.NewKeys("anna", "online")
-	c.writeEntry("--offline", func(*federation.Country) {})
+	c.writeEntry("--offline")
 	s.Run("zone init --test --member anna=anna.pem --threshold 1 --online-key online.pem --country xa.json --reason founding "+
 		"--decision 1 --out first.json %s %s %s", c.newAuditor("n1"), c.newAuditor("n2"), c.newAuditor("n3"))
 	s.Run("zone sign --key anna.pem first.json")
@@ -75,13 +71,8 @@ func (c *auditedCountry) lose(server string) {
 	c.StopServer("audit-"+server, syscall.SIGKILL)
 }
 
-func (c *auditedCountry) writeEntry(flags string, edit func(*federation.Country)) {
-	var entry federation.Country
-	c.Must(json.Unmarshal([]byte(c.Run("zone entry --cluster xa --operator Registry --contact ops@xa.example %s", flags)), &entry))
-	edit(&entry)
-	text, err := json.Marshal(entry)
-	c.Must(err)
-	c.Save("xa.json", string(text))
+func (c *auditedCountry) writeEntry(flags string) {
+	c.Save("xa.json", c.Run("zone entry --cluster xa --operator Registry --contact ops@xa.example %s", flags))
 }
 
 // decide has the board publish a change, and returns what its member was shown.
@@ -114,8 +105,8 @@ func TestVerifiersAcceptRestrictedKey(t *testing.T) {
 	t.Parallel()
 	s := sitetest.New(t)
 	c := newAuditedCountry(s)
-	daily := jws.Multikey(s.Run("zone key --out daily.pem"))
-	c.writeEntry("", func(entry *federation.Country) { entry.Accreditation = append(entry.Accreditation, daily) })
+	s.Run("zone key --out daily.pem")
+	c.writeEntry("--add-accreditation-key daily.pem")
 	c.decide("--country xa.json")
 	c.changePolicy("--accreditation xa/accreditation.pem,daily.pem --service daily.pem")
 
@@ -170,7 +161,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	}
 	c.NewKeys("next")
 	next := logKey("next.pem")
-	c.writeEntry("", func(entry *federation.Country) { entry.Logs = append(entry.Logs, federation.Log{Key: next}) })
+	c.writeEntry("--add-checkpoint-key next.pem")
 	c.decide("--country xa.json", flag)
 	c.changePolicy("--checkpoint " + logKey("xa/n1/checkpoint-key.pem") + "," + next)
 
@@ -185,7 +176,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 
 	c.changePolicy("--checkpoint " + next)
 	c.expectNewProof()
-	c.writeEntry("", func(*federation.Country) {})
+	c.writeEntry("")
 	c.decide("--country xa.json")
 }
 
@@ -202,7 +193,7 @@ func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
 	s.Run("health %s", c.nodes[0])
 
 	const warning = "quorum is only 1 of 3"
-	c.writeEntry("", func(*federation.Country) {})
+	c.writeEntry("")
 	if shown := c.decide("--country xa.json --need-auditors 1"); !strings.Contains(shown, warning) {
 		t.Errorf("the board was shown %s, want a warning of the weak quorum", shown)
 	}

@@ -85,8 +85,8 @@ func (e *emigrant) start(country string) {
 	})
 }
 
-// restore puts a country back to its backup, and has the board list its new log.
-func (e *emigrant) restore(country string) {
+// restoreNode stops a country's node, and puts it back to its backup.
+func (e *emigrant) restoreNode(country string) {
 	e.nodes[country].Stop(os.Interrupt)
 	rogue.Must(0, os.RemoveAll(e.file(country+"/n1/data")))
 
@@ -97,6 +97,11 @@ func (e *emigrant) restore(country string) {
 	} else {
 		proc.Output(e.t, exec.Command("dcann", args...))
 	}
+}
+
+// restore also starts the node, and has the board list the new log.
+func (e *emigrant) restore(country string) {
+	e.restoreNode(country)
 	e.start(country)
 
 	e.decisions++

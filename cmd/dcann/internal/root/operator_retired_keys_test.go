@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -66,8 +67,8 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		next := p.runLine("key new --out ./next.pem")
 		p.runLine("policy next --key ./D/accreditation.pem --accreditation ./next.pem --out ./2.jwt")
 		p.resultOf("policy submit -o json --config ./alone.yaml ./2.jwt").expect(program.ExitOK, `"inForce": true`)
-		if got := p.runLine(entry); !strings.Contains(got, next) || strings.Count(got, `"z6Mk`) != 1 {
-			t.Errorf("got the entry %s, want only the key %s", got, next)
+		if got := p.runLine(entry); !regexp.MustCompile(`"accreditationKeys": \[\s+"` + next + `"\s+\][^$]*"dropKeys": \[\s+"z6Mk`).MatchString(got) {
+			t.Errorf("got the entry %s, want only the key %s, and the first key dropped", got, next)
 		}
 
 		// The cluster's directory does not know the key at first, and then has its public half.
@@ -87,7 +88,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		}))
 		defer unsigned.Close()
 		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK,
-			"cannot fetch the signed policies", keepsZoneKeys, `"accreditationKeys": []`, "!z6Mk")
+			"cannot fetch the signed policies", keepsZoneKeys, `"accreditationKeys": []`, "The nodes claim ["+next+"]")
 
 		// Its word still counts against the chain that another node shows.
 		const conflict = "other accreditation keys in policy 2 than the signed policy 2"
@@ -103,7 +104,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		if err := os.Remove(p.file("D/accreditation.pem")); err != nil {
 			t.Fatal(err)
 		}
-		p.resultOf(entry).expect(program.ExitOK, keepsZoneKeys, "!z6Mk")
+		p.resultOf(entry).expect(program.ExitOK, keepsZoneKeys, `"accreditationKeys": []`)
 		p.writeFile("D/second.pub", "")
 		p.resultOf(entry).expect(program.ExitUsage, "add --successor")
 
@@ -124,7 +125,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		// A restore of the successor's own log is no takeover.
 		who.FormerCheckpoints = append(who.FormerCheckpoints, "xa.example/xa/1\n")
 		description = string(rogue.Must(wire.Encode(who)))
-		p.resultOf("%s", successor).expect(program.ExitOK, `!"successor"`, keepsZoneKeys, "list only your own keys")
+		p.resultOf("%s", successor).expect(program.ExitOK, `!"successor"`, keepsZoneKeys, "previous operator's keys with --drop-key")
 
 		// Nor is an entry for a log in which the successor has signed a policy.
 		p.runLine("policy next --key ./next.pem --out ./3.jwt")

@@ -1,6 +1,7 @@
 package verifycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/notary"
@@ -23,80 +25,126 @@ import (
 )
 
 type trustOptions struct {
-	session     *program.Session
-	key, origin string
+	session      *program.Session
+	keys         []string
+	origin, from string
 }
 
 // NewTrustCommand returns dcann trust.
 func NewTrustCommand(s *program.Session) *cobra.Command {
 	opts := &trustOptions{session: s}
 	c := &cobra.Command{
-		Use:   "trust [--key KEY --origin ORIGIN]",
+		Use:   "trust [--from FILE] [--key KEY… --origin ORIGIN]",
 		Short: "print a trust file for a registry's log",
-		Long: `Prints a trust file (C2SP tlog-policy) with the key of a registry's log and no required witnesses.
-Commands verify proofs against the file in --trust, or trust.txt in your wallet directory.
+		Long: `Prints a trust file (C2SP tlog-policy) with the key of a registry's log. Commands verify proofs against
+the file in --trust, or trust.txt in your wallet directory.
 
-Without flags, it fetches the key from the registry: compare it with the key that the operator has
-published elsewhere. Operators can generate the file from the checkpoint key, with --key.
+Without flags, it fetches the key, the witnesses and their quorum from the registry: compare them
+with the file that the operator has published elsewhere. With --key, it asks no node.
+
+To replace a published file after a restore or a key change, pass that file as --from, and write to a
+new file. The output then keeps its witnesses and quorum, whatever a node says, and replaces only
+this country's log lines. During a key change, give --key twice.
 
 The leader confirms that the log is current. If there is no leader within --retry, the command
 prints the nodes' last log with a warning. It fails if a restored node has not started its new log.`,
 		Example: `  dcann trust > trust.txt
+  dcann trust --from D/trust.txt > next-trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
-	c.Flags().StringVar(&opts.key, "key", "", "the checkpoint key: a key file or a Multikey")
-	c.Flags().StringVar(&opts.origin, "origin", "",
-		"with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore")
+	f := c.Flags()
+	f.StringVar(&opts.from, "from", "", "keep the witnesses and the quorum of this trust `file`")
+	f.StringArrayVar(&opts.keys, "key", nil, "a checkpoint `key`: a key file or a Multikey")
+	f.StringVar(&opts.origin, "origin", "",
+		"with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore (default: the only log of --from)")
 	c.RunE = func(c *cobra.Command, _ []string) error { return runTrust(c.Context(), opts) }
 	return c
 }
 
 func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
-	key, err := logKey(ctx, s, opts.key, opts.origin)
+	var old []byte
+	if s.Command.Flags().Changed("from") { // even if it is empty, as from an unset variable
+		file, err := proving.ReadTrust(opts.from)
+		if err != nil {
+			return err
+		}
+		old = file.Text
+		if logs := file.Logs(); len(logs) == 1 && len(opts.keys) > 0 {
+			opts.origin = cmp.Or(opts.origin, logs[0].Origin)
+		}
+	}
+
+	keys, witnesses, err := describeLog(ctx, opts)
 	if err != nil {
 		return err
 	}
-	text, err := proof.TrustOnly(key)
+
+	var text string
+	if old != nil {
+		text, err = replaceLogs(string(old), keys)
+	} else {
+		text, err = firstTrust(keys, witnesses)
+	}
 	if err != nil {
 		return program.ConfigError(err)
 	}
-	return s.Show(map[string]string{"key": key, "trust": string(text)}, func(w io.Writer) {
-		fmt.Fprint(w, program.VisibleLines(string(text)))
-	})
+	if old == nil && witnesses == "" {
+		s.Say("this file requires no witness. If it replaces a file that does, pass that file as --from")
+	}
+	return s.Show(map[string]string{"key": keys[0], "trust": text}, func(w io.Writer) { fmt.Fprint(w, program.VisibleLines(text)) })
 }
 
-// logKey returns the verifier key that the flags describe or, without them, the one that the registry states.
-func logKey(ctx context.Context, s *program.Session, keyArg, origin string) (string, error) {
-	if (keyArg == "") != (origin == "") {
-		return "", program.Usagef("dcann trust needs both --key and --origin, or neither")
+// describeLog returns the verifier keys that the flags describe. Without them, it returns the key that the registry states, and
+// its lines for the witnesses, which may be empty.
+func describeLog(ctx context.Context, opts *trustOptions) (keys []string, witnesses string, _ error) {
+	s := opts.session
+	if (len(opts.keys) == 0) != (opts.origin == "") {
+		return nil, "", program.Usagef("dcann trust needs both --key and --origin, or neither")
 	}
 
-	if keyArg != "" {
-		text, _, err := s.Keyring().PublicKey(keyArg)
+	for _, arg := range opts.keys {
+		key, err := verifierKey(s, arg, opts.origin)
 		if err != nil {
-			return "", err
+			return nil, "", err
 		}
-		public, err := jws.ParseMultikey(string(text))
-		if err != nil {
-			return "", err
-		}
-		key, err := notary.VerifierKey(origin, public)
-		return key, program.ConfigError(err)
+		keys = append(keys, key)
+	}
+	if keys != nil {
+		return keys, "", nil
 	}
 
 	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	if err != nil {
-		return "", err
+		return nil, "", err
 	}
 	defer c.Close()
 	key, err := presentKey(ctx, s, c)
-	if err == nil {
-		s.Say("this key comes from the registry itself and is unverified: compare it with the one that its operator has published")
+	if err != nil {
+		return nil, "", err
 	}
-	return key, err
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+
+	s.Say("this key comes from the registry itself and is unverified: compare it with the one that its operator has published")
+	return []string{key}, about.Witnesses, nil
+}
+
+func verifierKey(s *program.Session, arg, origin string) (string, error) {
+	text, _, err := s.Keyring().PublicKey(arg)
+	if err != nil {
+		return "", err
+	}
+	public, err := jws.ParseMultikey(string(text))
+	if err != nil {
+		return "", err
+	}
+	key, err := notary.VerifierKey(origin, public)
+	return key, program.ConfigError(err)
 }
 
 // presentKey returns the key of the log that a registry signs now. A restored node states the key of the ended log until its

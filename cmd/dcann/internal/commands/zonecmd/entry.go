@@ -7,22 +7,31 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
-	var entry federation.Country
+	var entry board.Entry
+	var keys keyFlags
 	c := &cobra.Command{
-		Use:   "entry --cluster DIR --operator NAME --contact ADDRESS",
-		Short: "print a country's entry, to apply for admission to the zone",
+		Use:   "entry --cluster DIR [--operator NAME --contact ADDRESS]",
+		Short: "print a country's entry, to join the zone or to change it",
 		Long: `Prints a country's root zone entry, from the dcann cluster init directory. It contains only public
 keys. The board passes it to dcann zone init or propose, with --country.
+
+The board merges the entry into the published one, so the operator, contact, cosigner and keys stay
+unless you change them. A first admission and a takeover need --operator and --contact. The endpoints
+are always replaced. A key ends only if your signed policy has dropped it, a new log replaces it, or
+you name it with --drop-key. Add a key to the zone before you add it to the policy.
 
 Start the nodes first. The command probes each endpoint, and warns if this registry does not respond
 there. Correcting a wrong endpoint later requires another board decision.
@@ -40,7 +49,9 @@ from the first policy and may have been withdrawn since, so check the output.
 If the registry has no leader within --retry, the entry names the nodes' last log, with a warning.
 The command fails if a restored node has not started its new log.`,
 		Example: `  dcann zone entry --cluster D --operator "Registry of France" --contact ops@registry.example \
-      --endpoint https://registry.example > fr.json`,
+      --endpoint https://registry.example > fr.json
+  dcann zone entry --cluster D --endpoint https://registry.example \
+      --add-checkpoint-key next-key.pem > fr.json`,
 		Args: cli.Exactly(),
 	}
 
@@ -52,6 +63,9 @@ The command fails if a restored node has not started its new log.`,
 	cosigner := f.String("cosigner", "",
 		"the witness that this country runs for the others: `KEY@URL`, with the key from dcann witness key")
 	successor := f.String("successor", "", "your accreditation `key`, if you are taking over the country: a key file or a Multikey")
+	f.BoolVar(&entry.DropCosigner, "drop-cosigner", false, "remove this country's witness from the zone")
+	witnessedBy := f.StringSlice("witnessed-by", nil, "`codes` of the only countries whose cosignatures count for this one, or all")
+	keys.add(f)
 	offline := f.Bool("offline", false, "do not probe the endpoints")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -59,8 +73,18 @@ The command fails if a restored node has not started its new log.`,
 		if *cosigner != "" && entry.Cosigner.URL == "" {
 			return program.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
+		if *cosigner != "" && entry.DropCosigner {
+			return program.Usagef("give --cosigner or --drop-cosigner, but not both")
+		}
+		if *successor != "" && (entry.Operator == "" || entry.Contact == "") {
+			return program.Usagef("--successor needs --operator and --contact, because a new operator inherits nothing")
+		}
+		if err := setWitnessedBy(&entry, *witnessedBy); err != nil {
+			return err
+		}
+		entry.Created = s.Now().UTC().Truncate(time.Second)
 
-		voter, err := readCluster(s, &entry, *dir, read)
+		voter, err := readCluster(s, &entry.Country, *dir, read)
 		if err != nil {
 			return program.Usagef("--cluster %s: %w", *dir, err)
 		}
@@ -75,12 +99,32 @@ The command fails if a restored node has not started its new log.`,
 		if err := addKeys(c.Context(), s, &entry, *dir, voter, *successor, answers); err != nil {
 			return program.ConfigError(err)
 		}
+		if err := keys.apply(s, &entry); err != nil {
+			return err
+		}
 
-		reportEndpoints(c.Context(), s, entry, answers)
+		reportEndpoints(c.Context(), s, entry.Country, answers)
 		return program.WriteJSON(s.Stdout, entry)
 	}
-	cli.Required(c, "cluster", "operator", "contact")
+	cli.Required(c, "cluster")
 	return c
+}
+
+// setWitnessedBy reads the values of --witnessed-by.
+func setWitnessedBy(entry *board.Entry, codes []string) error {
+	if slices.Equal(codes, []string{"all"}) {
+		entry.AllWitnesses = true
+		return nil
+	}
+
+	for _, typed := range codes {
+		code, err := input.Country(typed)
+		if err != nil {
+			return program.Usagef("--witnessed-by: %w", err)
+		}
+		entry.WitnessedBy = append(entry.WitnessedBy, code)
+	}
+	return nil
 }
 
 // Node has the settings of a node that an entry is made from.

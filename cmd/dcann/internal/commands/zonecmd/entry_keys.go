@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -19,7 +20,7 @@ import (
 // keys come from the operator's own files, or are signed by those.
 
 // addKeys adds the keys of a registry, or those of a successor. dir is the cluster's directory.
-func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, dir string, voter Node, successor string,
+func addKeys(ctx context.Context, s *program.Session, entry *board.Entry, dir string, voter Node, successor string,
 	answers []endpointAnswer) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(dir)
@@ -33,7 +34,7 @@ func addKeys(ctx context.Context, s *program.Session, entry *federation.Country,
 	case slices.ContainsFunc(answers, func(a endpointAnswer) bool { return a.listsAny(voter.Country, own) }): // it has taken over
 		entry.Code = voter.Country
 		epoch = latestEpoch(s, entry.Code, answers)
-		entry.Accreditation, err = accreditationKeys(ctx, s, policyRoot{country: entry.Code, own: own}, epoch, answers)
+		err = addPolicyKeys(ctx, s, entry, policyRoot{country: entry.Code, own: own}, epoch, answers)
 	default:
 		return program.Usagef("the configuration of node %s lacks the setting 'policy', and no endpoint's policy has a key of %s: "+
 			"if you are taking over the country from another operator, or keep your accreditation key elsewhere, add --successor",
@@ -61,7 +62,7 @@ func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) 
 
 // addFounderKeys adds the code and the accreditation keys of an operator who has the registry's first policy. It returns the epoch
 // of the log.
-func addFounderKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, own []jws.Multikey,
+func addFounderKeys(ctx context.Context, s *program.Session, entry *board.Entry, voter Node, own []jws.Multikey,
 	answers []endpointAnswer) (epoch uint64, _ error) {
 	var first *registry.Policy
 	text, err := program.ReadStatement(voter.Policy)
@@ -74,13 +75,13 @@ func addFounderKeys(ctx context.Context, s *program.Session, entry *federation.C
 
 	entry.Code = first.Country
 	epoch = latestEpoch(s, entry.Code, answers)
-	entry.Accreditation, err = accreditationKeys(ctx, s, policyRoot{country: entry.Code, first: first, own: own}, epoch, answers)
+	err = addPolicyKeys(ctx, s, entry, policyRoot{country: entry.Code, first: first, own: own}, epoch, answers)
 	return epoch, err
 }
 
 // addSuccessorKeys adds the code and the accreditation keys of an operator who takes the country over, or has done so. It returns the
 // epoch of the log.
-func addSuccessorKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, successor string,
+func addSuccessorKeys(ctx context.Context, s *program.Session, entry *board.Entry, voter Node, successor string,
 	own []jws.Multikey, answers []endpointAnswer) (epoch uint64, _ error) {
 	key, _, err := s.Keyring().PublicKey(successor)
 	if err != nil {
@@ -106,8 +107,8 @@ func addSuccessorKeys(ctx context.Context, s *program.Session, entry *federation
 
 	// Naming this key as a successor would let it replace the policy even after it has been withdrawn.
 	s.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
-		"list only your own keys in accreditationKeys", key)
-	entry.Accreditation, err = accreditationKeys(ctx, s, root, epoch, answers)
+		"name the previous operator's keys with --drop-key", key)
+	err = addPolicyKeys(ctx, s, entry, root, epoch, answers)
 	return epoch, err
 }
 
@@ -121,5 +122,5 @@ func hasTakenOver(ctx context.Context, s *program.Session, root policyRoot, vote
 	}
 
 	chain, err := longestPolicyChain(ctx, s, root, who.Incarnation.Number, answers)
-	return len(chain) > 0 || err != nil // the error is a conflict between such policies, which accreditationKeys reports
+	return len(chain) > 0 || err != nil // the error is a conflict between such policies, which addPolicyKeys reports
 }

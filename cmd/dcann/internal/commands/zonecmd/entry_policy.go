@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -54,11 +55,11 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 	return &p.Policy, p.CheckAgain(p.Version)
 }
 
-// accreditationKeys returns the keys of the registry's current policy. It returns none if it cannot verify that policy, and the
-// country then keeps the keys in the root zone. Only a chain of signed policies can add or remove a key. Otherwise an intruder on
-// one node could get a key into the root zone, or stop all lookups by getting one out.
-func accreditationKeys(ctx context.Context, s *program.Session, root policyRoot, epoch uint64,
-	answers []endpointAnswer) ([]jws.Multikey, error) {
+// addPolicyKeys gives an entry the accreditation keys of the registry's current policy, and drops the keys that only earlier policies
+// had. If it cannot verify that policy, the country keeps the keys in the root zone. Only a chain of signed policies can add or remove
+// a key. Otherwise an intruder on one node could get a key into the root zone, or stop all lookups by getting one out.
+func addPolicyKeys(ctx context.Context, s *program.Session, entry *board.Entry, root policyRoot, epoch uint64,
+	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
 		hasNothingNew := root.first != nil && a.who.Policy.Version <= root.first.Version
 		return a.err != nil || a.who.Country != root.country || hasNothingNew
@@ -66,20 +67,53 @@ func accreditationKeys(ctx context.Context, s *program.Session, root policyRoot,
 
 	chain, err := longestPolicyChain(ctx, s, root, epoch, answers)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(chain) == 0 || !checkClaims(s, chain, epoch, answers) {
-		s.Say("WARNING: the current policy could not be verified, so the entry's accreditationKeys is empty, and the country keeps " +
-			"the keys that the root zone has. To change them, or to join a zone, list all of your keys there")
-		return nil, nil
+		entry.Claimed = claimedKeys(epoch, answers)
+		s.Say("WARNING: the current policy could not be verified, so the country keeps the keys that the root zone has. "+
+			"The nodes claim %s. If you have withdrawn another key, name it with --drop-key. "+
+			"To join a zone, name each of your keys with --add-accreditation-key", entry.Claimed)
+		return nil
 	}
 
-	keys := chain[len(chain)-1].Accreditation
-	if root.first == nil || !slices.Equal(keys, root.first.Accreditation) {
-		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", keys)
+	entry.Accreditation = slices.Clone(chain[len(chain)-1].Accreditation)
+	entry.Drop = droppedKeys(chain)
+	if root.first == nil || !slices.Equal(entry.Accreditation, root.first.Accreditation) {
+		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", entry.Accreditation)
 		warnOfUnknownKeys(s, root, chain)
 	}
-	return keys, nil
+	return nil
+}
+
+// claimedKeys returns the accreditation keys of the latest policy that an endpoint of this log states.
+func claimedKeys(epoch uint64, answers []endpointAnswer) []jws.Multikey {
+	var latest registry.Policy
+	for _, a := range answers {
+		if epochOf(a.who) == epoch && a.who.Policy.Version > latest.Version {
+			latest = a.who.Policy
+		}
+	}
+	return latest.Accreditation
+}
+
+// droppedKeys returns the accreditation and checkpoint keys that an earlier policy of the chain has, and the newest lacks.
+func droppedKeys(chain []acceptedPolicy) (dropped []string) {
+	newest := chain[len(chain)-1]
+	for _, p := range chain {
+		for _, key := range p.Accreditation {
+			if !slices.Contains(newest.Accreditation, key) {
+				dropped = append(dropped, string(key))
+			}
+		}
+		for _, key := range p.Checkpoint {
+			if len(newest.Checkpoint) > 0 && !slices.Contains(newest.Checkpoint, key) { // an empty list allows all keys
+				dropped = append(dropped, key)
+			}
+		}
+	}
+	slices.Sort(dropped)
+	return slices.Compact(dropped)
 }
 
 // checkClaims compares the keys that the endpoints claim with the signed ones. It returns false if the current log has a later policy

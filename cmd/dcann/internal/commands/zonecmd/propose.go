@@ -31,6 +31,8 @@ type changes struct {
 	threshold        int
 	online           string
 	test, renew      bool
+	overwrite        bool
+	dir              federation.Dir // empty for a new zone
 
 	countries, statuses []string
 	auditors, dropped   []string
@@ -52,10 +54,13 @@ func (c *changes) add(f *pflag.FlagSet) {
 	f.StringVar(&c.why.Reason, "reason", "", "reason for a country's status")
 }
 
-const countryHelp = `A country submits its entry as a file like the one below. The optional cosigner is the country's own
-dcann witness. The optional "witnessedBy" lists the codes of the countries that witness it, if not
-all others do. Third-party cosigners can use ML-DSA-44 keys.
-If "accreditationKeys" is empty, the country keeps the keys that the zone has.
+const countryHelp = `A country submits the output of dcann zone entry, or a file like the one below. The optional cosigner
+is the country's own dcann witness. The optional "witnessedBy" lists the codes of the countries that
+witness it, if not all others do.
+
+An entry is merged into the published one. What it omits stays as it is. A key ends only if the
+entry drops it, or a new log replaces it. A first admission and a takeover inherit nothing. The
+command refuses an entry that would revive an ended log or key, or undo a later decision.
 
   {"code": "fr", "operator": "Registre national", "contact": "ops@registry.example",
    "endpoints": ["https://registry.example"],
@@ -84,7 +89,6 @@ proposal can already include countries: see dcann zone propose --help. With thre
 }
 
 func newProposeCommand(s *program.Session) *cobra.Command {
-	var dir string
 	change := changes{Session: s}
 	c := &cobra.Command{
 		Use:   "propose --dir DIR --out PROPOSAL",
@@ -109,14 +113,16 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 
 	f := c.Flags()
 	change.add(f)
-	f.StringVar(&dir, "dir", "", "the zone's directory")
+	f.StringVar((*string)(&change.dir), "dir", "", "the zone's directory")
 	f.StringArrayVar(&change.statuses, "status", nil, "`CODE=STATUS`: active, suspended, leaving or left")
 	f.StringArrayVar(&change.removed, "remove-member", nil, "remove the board member with this `name`")
 	f.StringArrayVar(&change.dropped, "remove-auditor", nil, "remove the auditor with this key `name`")
+	f.BoolVar(&change.overwrite, "overwrite", false,
+		"replace a country's published entry with the file, without merging or checking its age; for repairs")
 	f.BoolVar(&change.renew, "renew", false, "also re-sign the root for another year")
 
 	c.RunE = func(*cobra.Command, []string) error {
-		base, err := board.Published(federation.Dir(dir), nil)
+		base, err := board.Published(change.dir, nil)
 		if err != nil {
 			return program.ConfigError(err)
 		}
@@ -129,7 +135,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 func (c *changes) propose(base *federation.Zone) error {
 	p := board.Propose(base, c.Now())
 	p.Countries.Test = p.Countries.Test || c.test
-	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p)); err != nil {
+	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p, base)); err != nil {
 		return program.Usage(err)
 	}
 
@@ -214,21 +220,57 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 	return nil
 }
 
-func (c *changes) changeCountries(p *board.Proposal) error {
+// readEntry reads the file of --country.
+func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
+	if err := c.ReadWritten(path, federation.MaxRole, &entry); err != nil {
+		return entry, fmt.Errorf("--country (see dcann zone propose --help): %w", err)
+	}
+	if code, err := input.Country(string(entry.Code)); err == nil {
+		entry.Code = code
+		if input.Doubt(code) != "" {
+			c.Say("WARNING: %s: %s", path, input.Doubt(code))
+		}
+	}
+	return entry, nil
+}
+
+// merge returns the country as the entry from path leaves it.
+func (c *changes) merge(path string, entry board.Entry, base *federation.Zone) (federation.Country, error) {
+	if base == nil || c.overwrite {
+		return entry.Country, nil
+	}
+
+	versions, err := board.Versions(c.dir, base)
+	if err != nil {
+		return federation.Country{}, err
+	}
+	merged, notes, err := entry.Merge(versions)
+	if err != nil {
+		return merged, fmt.Errorf("the entry %s is refused, because %w. To repair a wrong decision, --overwrite replaces "+
+			"the published entry with this one", path, err)
+	}
+	for _, note := range notes {
+		c.Say("%s", note)
+	}
+	return merged, nil
+}
+
+func (c *changes) changeCountries(p *board.Proposal, base *federation.Zone) error {
 	c.why.Since = c.Now().UTC().Truncate(time.Second)
+	seen := map[registry.Country]string{}
 	for _, path := range c.countries {
-		var country federation.Country
-		if err := c.ReadWritten(path, federation.MaxRole, &country); err != nil {
-			return fmt.Errorf("--country (see dcann zone propose --help): %w", err)
+		entry, err := c.readEntry(path)
+		if err != nil {
+			return err
 		}
-		if code, err := input.Country(string(country.Code)); err == nil {
-			country.Code = code
-			if input.Doubt(code) != "" {
-				c.Say("WARNING: %s: %s", path, input.Doubt(code))
-			}
+		if other, twice := seen[entry.Code]; twice {
+			return fmt.Errorf("%s and %s are both entries of %s: propose one after the other", other, path, entry.Code)
 		}
-		if old := p.Countries.Find(country.Code); old != nil && len(country.Accreditation) == 0 {
-			c.Say("%s lists no accreditation keys, so %s keeps those of the zone: %s", path, old.Code, old.Accreditation)
+		seen[entry.Code] = path
+
+		country, err := c.merge(path, entry, base)
+		if err != nil {
+			return err
 		}
 		p.SetCountry(country, c.why)
 	}

@@ -1,0 +1,72 @@
+package verifycmd
+
+// This file writes the text of a trust file. Keys and witnesses may come from a node, which must not be able to add other lines.
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// firstTrust returns a trust file with these keys of one log. witnesses has the lines that a node states, or is empty.
+func firstTrust(keys []string, witnesses string) (string, error) {
+	logs, err := logLines(keys, "")
+	if err != nil {
+		return "", err
+	}
+	stated, err := proof.ParseTrust([]byte(logs + cmp.Or(witnesses, "quorum none")))
+	if err != nil {
+		return "", err
+	}
+	return logs + stated.QuorumLines(), nil
+}
+
+// replaceLogs returns the valid trust file old, with these keys of one log in place of its country's log lines. They take the URL
+// of the first line that they replace.
+func replaceLogs(old string, keys []string) (string, error) {
+	country := countryOfKey(keys[0])
+	var text strings.Builder
+	replaced := false
+	for line := range strings.Lines(old) {
+		words := strings.Fields(line)
+		if len(words) < 2 || words[0] != "log" || countryOfKey(words[1]) != country {
+			text.WriteString(strings.TrimSuffix(line, "\n") + "\n")
+			continue
+		}
+
+		if !replaced {
+			logs, err := logLines(keys, strings.Join(words[2:], ""))
+			if err != nil {
+				return "", err
+			}
+			text.WriteString(logs)
+			replaced = true
+		}
+	}
+
+	if !replaced {
+		return "", fmt.Errorf("the file of --from has no log of country %q: check --from and --registry", country)
+	}
+	_, err := proof.ParseTrust([]byte(text.String()))
+	return text.String(), err
+}
+
+// logLines returns a line for each key. url may be empty.
+func logLines(keys []string, url string) (lines string, _ error) {
+	for _, key := range keys {
+		if _, err := proof.TrustOnly(key); err != nil {
+			return "", err
+		}
+		lines += strings.TrimSpace("log "+key+" "+url) + "\n"
+	}
+	return lines, nil
+}
+
+func countryOfKey(key string) registry.Country {
+	origin, _, _ := strings.Cut(key, "+")
+	country, _ := proof.SplitOrigin(origin)
+	return country
+}

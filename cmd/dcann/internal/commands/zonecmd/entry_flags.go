@@ -1,0 +1,104 @@
+package zonecmd
+
+// This file has the flags with which an operator names keys to add to the zone, or to end there.
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+type keyFlags struct{ accreditation, checkpoint, drop []string }
+
+func (k *keyFlags) add(f *pflag.FlagSet) {
+	f.StringArrayVar(&k.accreditation, "add-accreditation-key", nil, "add this accreditation `key`: a key file or a Multikey")
+	f.StringArrayVar(&k.checkpoint, "add-checkpoint-key", nil, "add this `key` to the current log: a key file or a Multikey")
+	f.StringArrayVar(&k.drop, "drop-key", nil,
+		"end this accreditation or checkpoint `key`: a key file, a Multikey, or a log's key as in a trust file")
+}
+
+// apply changes an entry that has the keys in use.
+func (k *keyFlags) apply(s *program.Session, entry *board.Entry) error {
+	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
+	for _, arg := range k.accreditation {
+		key, _, err := s.Keyring().PublicKey(arg)
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(entry.Accreditation, key) {
+			entry.Accreditation = append(entry.Accreditation, key)
+		}
+	}
+
+	for _, arg := range k.checkpoint {
+		_, key, err := readKey(s, arg, origin)
+		if err != nil {
+			return err
+		}
+		if key == "" {
+			return program.Usagef("--add-checkpoint-key %s: expected an Ed25519 key", arg)
+		}
+		if !lists(entry, key) {
+			entry.Logs = append(entry.Logs, federation.Log{Key: key})
+		}
+	}
+	entry.Drop = slices.DeleteFunc(entry.Drop, func(key string) bool { return lists(entry, key) })
+
+	for _, arg := range k.drop {
+		if err := dropKey(s, entry, arg, origin); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropKey adds one value of --drop-key to the entry. A key file does not say what its key is for, so it is dropped in both roles.
+func dropKey(s *program.Session, entry *board.Entry, arg, origin string) error {
+	forms := []string{input.Trim(arg)}
+	if !strings.HasPrefix(forms[0], origin+"+") {
+		key, logKey, err := readKey(s, arg, origin)
+		if err != nil {
+			return err
+		}
+		forms = []string{string(key), logKey}
+	}
+
+	for _, key := range forms {
+		if lists(entry, key) {
+			return program.Usagef("--drop-key %s: the registry still uses this key, and no lookup would verify without it. "+
+				"First withdraw it with dcann policy next, or install another checkpoint key", arg)
+		}
+		if key != "" {
+			entry.Drop = append(entry.Drop, key)
+		}
+	}
+	return nil
+}
+
+// readKey returns a public key, and its form as a key of the log origin. That is empty if the key cannot sign a log.
+func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey string, _ error) {
+	key, _, err := s.Keyring().PublicKey(arg)
+	if err != nil {
+		return "", "", err
+	}
+	public, err := jws.ParseMultikey(string(key))
+	if err != nil {
+		return "", "", err
+	}
+	logKey, _ = notary.VerifierKey(origin, public)
+	return key, logKey, nil
+}
+
+// lists reports whether an entry has a key, as an accreditation key or as that of a log.
+func lists(entry *board.Entry, key string) bool {
+	return slices.Contains(entry.Accreditation, jws.Multikey(key)) ||
+		slices.ContainsFunc(entry.Logs, func(l federation.Log) bool { return l.Key == key })
+}

@@ -1,0 +1,60 @@
+package board
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+
+	"github.com/dcann/dcann/federation"
+)
+
+// Version is one published version of the list of countries.
+type Version struct {
+	Countries federation.Countries
+	Proposed  time.Time
+}
+
+// Versions returns base, which d has, and then the earlier versions, newest first. It stops at a version that d lacks, as after
+// the loss of the keeper. The earlier ones are not verified, so they may only be a reason to refuse a change.
+func Versions(d federation.Dir, base *federation.Zone) ([]Version, error) {
+	all := []Version{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
+	for number := base.Version.Targets.Version - 1; number > 0; number-- {
+		v, err := readVersion(d, number)
+		if errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+		if err != nil {
+			return nil, fmt.Errorf("version %d of the zone in %s: %w: copy the zone's directory again", number, d, err)
+		}
+		all = append(all, v)
+	}
+	return all, nil
+}
+
+func readVersion(d federation.Dir, number int64) (v Version, _ error) {
+	text, err := federation.Read(context.Background(), d, federation.RoleFile(metadata.TARGETS, number))
+	if err != nil {
+		return v, err
+	}
+	targets, err := metadata.Targets().FromBytes(text)
+	if err != nil {
+		return v, err
+	}
+	target := targets.Signed.Targets[federation.Target]
+	if target == nil {
+		return v, errors.New("it names no list of countries")
+	}
+
+	if text, err = os.ReadFile(filepath.Join(string(d), federation.TargetFile(target.Hashes["sha256"]))); err != nil {
+		return v, err
+	}
+	v.Proposed = targets.Signed.Expires.Add(-federation.BoardValidity)
+	return v, json.Unmarshal(text, &v.Countries)
+}
