@@ -62,7 +62,7 @@ export class Company {
    * Returns the verified record of a passport or an organisation. Look at its `status`. While its country is
    * unreachable, `proof.stale` is true.
    * @param {string} id
-   * @param {import('./types.js').CallOptions & {fresh?: boolean}} [options] `fresh` bypasses the resolver's cache
+   * @param {import('./types.js').CallOptions & {fresh?: boolean}} [options] `fresh` includes every acknowledged write
    */
   async resolve(id, options = {}) {
     const { fresh = false, signal } = checkOptions(options, 'fresh', 'signal')

@@ -40,7 +40,7 @@ export class Resolver {
   /**
    * @param {Signal} signal
    * @param {string} id
-   * @param {boolean} fresh bypasses the resolver's cache
+   * @param {boolean} fresh includes every acknowledged write
    */
   resolve(signal, id, fresh) {
     return this.#transport.retrying(signal, () => this.resolveOnce(signal, id, fresh))

@@ -67,7 +67,7 @@ class Company:
         self._vaults = Vaults(self._identity, self._resolver, self._transport)
 
     def resolve(self, id: str, *, fresh: bool = False, deadline: float | None = None) -> dict[str, Any]:
-        """Return the verified record of a passport or an organisation. fresh bypasses the resolver's cache.
+        """Return the verified record of a passport or an organisation. fresh includes every acknowledged write.
 
         Look at its "status". While its country is unreachable, its "proof" has "stale".
         """
