@@ -142,8 +142,8 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.oldVault.dropFromPlaceRequests("to", "freeze") // so that neither gate notes the move
-		d.newVault.dropFromPlaceRequests("from")
+		d.oldVault.dropFromPlaceRequests("path", "to", "freeze") // so that neither gate notes the move
+		d.newVault.dropFromPlaceRequests("from", "room")
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.oldVault.dropFromPlaceRequests()
 		d.newVault.dropFromPlaceRequests()
