@@ -89,6 +89,7 @@ test("an organisation's page warns unless it is accredited, and shows names and 
     await dcann([
       'org',
       'status',
+      '--yes',
       '--accreditation-key',
       'xz/accreditation.pem',
       '--status',

@@ -19,7 +19,7 @@ import { openSession } from './sign-in.js'
 /** @import { Passport } from '../model/passport.js' */
 /** @import { NewSheet, Review } from '../model/replacement.js' */
 
-/** @typedef {(sheet: NewSheet) => unknown} OnChecked runs when the holder's copy of a sheet has passed the spot check */
+/** @typedef {(sheet: NewSheet) => unknown} OnChecked runs when the holder's copy of a sheet has passed the check */
 
 /**
  * The sheet that this page has made. It outlasts a change of screen or language, so that what the holder has written
