@@ -10,6 +10,7 @@ import { detectLoss, revivedSheet } from '../page/model/loss.js'
 import { canBeKept } from '../page/model/move-grants.js'
 import { advise, recentDevices } from '../page/model/recent.js'
 import { checkCopy, readSheet, typedSheet } from '../page/model/sheet-input.js'
+import { Store } from '../page/model/store.js'
 import { hasUnfinishedSheet, noteUnfinishedSheet } from '../page/model/unfinished-sheet.js'
 import german from '../page/texts/de.js'
 
@@ -191,6 +192,9 @@ test('a replacement is unfinished only while the passport has the old sheet', ()
   noteUnfinishedSheet(before.id, 'sheet', 'shown')
   ok(hasUnfinishedSheet(before))
   ok(!hasUnfinishedSheet(passportOf(history(addSheet, { signer: 'sheet', rotation: ['other', 'laptop'] }))))
+
+  new Store(before.id).remove('oldSheet') // as 0.19.0 has left it
+  ok(hasUnfinishedSheet(before))
 })
 
 test('a grant cannot be kept at a vault that its strand has left', () => {

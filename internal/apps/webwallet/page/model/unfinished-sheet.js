@@ -30,6 +30,8 @@ export function hasUnfinishedSheet({ id, record, changes }) {
   const store = new Store(id)
   const newKey = store.get('newSheet')
   if (!newKey || store.get('outbox') || changes.length === 0) return false
-  if (!record.rotation.includes(store.get('oldSheet'))) return false
+
+  const oldKey = store.get('oldSheet') // 0.19.0 did not store it
+  if (oldKey && !record.rotation.includes(oldKey)) return false
   return !changes.some((change) => change.record.rotation.includes(newKey))
 }
