@@ -3,9 +3,15 @@
 package released_test
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
+	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // expectGateWorks checks the files, that the first grant is revoked and the second lives, and that new receipts are written.
@@ -61,4 +67,72 @@ func TestReleasedGateBackupRestores(t *testing.T) {
 		return err
 	}) // the gate refuses logins within the second of the restore
 	s.expectGateWorks()
+}
+
+// putBack replaces the gate's data directory with the copy that the test has made.
+func (s *site) putBack() {
+	s.T.Helper()
+	s.Must(os.RemoveAll(s.Path("gate")))
+	s.Must(os.Rename(s.Path("copy"), s.Path("gate")))
+}
+
+// An older gate has its journal in its data directory. Once the upgrade step has moved it, a revocation survives the restore of
+// an earlier copy of that directory.
+func TestMovedJournalKeepsRevocations(t *testing.T) {
+	s := previousSite(t)
+	g := s.StartGate("--revocations gate/revocations")
+	s.StopServer("gate", syscall.SIGTERM)
+	proc.Output(t, exec.Command("cp", "-a", s.Path("gate"), s.Path("copy")))
+	s.Start("gate", "%s", g.Line)
+	s.AwaitText(g.Readyz, "")
+	s.Run("grant revoke %s", g.Revocable)
+	s.StopServer("gate", syscall.SIGTERM)
+
+	s.Program = s.current
+	s.Start("gate", "%s", g.Line)
+	s.AwaitText(g.Readyz, "")
+	s.StopServer("gate", syscall.SIGTERM)
+
+	s.Must(os.Mkdir(s.Path("journal"), 0o700))
+	moved := g.Line + " --revocations journal/revocations"
+	s.ExpectFailure("the gate's earlier one does", "%s", moved)
+	proc.Output(t, exec.Command("sh", "-c", `mv "$1"/gate/revocations* "$1"/journal/`, "sh", s.Path(".")))
+
+	s.putBack()
+	s.Start("gate", "%s", moved)
+	s.AwaitText(g.Readyz, "")
+	s.awaitRevoked()
+}
+
+// The previous release can replay the journal of an erase that has left grants behind, and honours none of them.
+func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
+	s := previousSite(t)
+	g := s.StartGate()
+	s.StopServer("gate", syscall.SIGTERM)
+	proc.Output(t, exec.Command("cp", "-a", s.Path("gate"), s.Path("copy")))
+
+	s.Program = s.current
+	s.Run("strand remove --yes --retry 1s --id purchases")
+	s.Start("gate", "%s", g.Line)
+	s.AwaitText(g.Readyz, "")
+	s.Run("gate customer erase --data gate --yes %s", sitetest.DIDPattern.FindString(s.Run("gate customer list --data gate")))
+	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
+	s.StopServer("gate", syscall.SIGTERM)
+
+	s.Program = s.old
+	s.putBack()
+	s.Start("gate", "%s", g.Line)
+	s.AwaitText(g.Readyz, "")
+	s.awaitRevoked()
+}
+
+// awaitRevoked waits until the shop is told that the first grant is revoked. It uses no wallet, which would repeat a lost revocation.
+func (s *site) awaitRevoked() {
+	s.T.Helper()
+	s.Await(func() error {
+		if _, err := s.Try("fetch get --key shop-sign.pem first.grant kept"); !strings.Contains(fmt.Sprint(err), "revoked") {
+			return fmt.Errorf("got the error %v, want revoked", err)
+		}
+		return nil
+	})
 }
