@@ -1,6 +1,7 @@
 package gate_test
 
 import (
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -83,6 +84,38 @@ func TestClockBehindDoesNotShortenTrash(t *testing.T) {
 		s.Refresh()
 		s.noError(s.vault.Gate.Sweep(t.Context()))
 		s.equal("places in the trash", len(s.trash()), 1)
+	})
+}
+
+// Each month gets its peak of stored bytes from a pass, which a wrong clock must neither repeat nor put off.
+func TestWrongClockChangesNoBill(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		const month = 31 * 24 * time.Hour
+		s := newClockScene(t)
+		sweepAt := func(offset time.Duration) {
+			s.offset.Store(int64(offset))
+			s.noError(s.vault.Gate.Sweep(t.Context()))
+		}
+		peakIn := func(at time.Time) int64 {
+			months := must(s.vault.Gate.Customers().Get(t.Context(), s.alice.ID)).Months
+			i := slices.IndexFunc(months, func(u gate.Usage) bool { return u.Month == at.UTC().Format("2006-01") })
+			s.equal("the month has a bill", i >= 0, true)
+			return months[i].Peak
+		}
+
+		first := s.Now()
+		sweepAt(0)
+		s.Pass(month)
+		s.noError(s.put("b.txt", "more"))
+		sweepAt(0)
+		sweepAt(-month)
+		s.equal("peak of the closed month", peakIn(first), int64(len("hello")))
+
+		sweepAt(year)
+		s.offset.Store(0)
+		s.Pass(month)
+		sweepAt(0)
+		s.equal("peak of a month without traffic", peakIn(s.Now()), int64(len("hellomore")))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -101,6 +102,21 @@ func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 		d.restartEmpty(v, func(*gate.Config) {})
 		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
 		p.mustRun("grant", "revoke", string(g.name))
+	})
+}
+
+// An erased customer has no folders either, but the gate knows that it has revoked the grants.
+func TestRevocationSucceedsAfterErase(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, id := d.addHolder(v)
+		g := d.approve(p)
+
+		_, err := v.gate.Load().Customers().Erase(t.Context(), registry.ID(id))
+		d.check(err)
+		p.mustRun("grant", "revoke", string(g.name))
+		d.expectShopReads(g, "revoked")
 	})
 }
 

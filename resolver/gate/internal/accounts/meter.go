@@ -31,8 +31,9 @@ const MonthLayout = "2006-01"
 // Meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
 // its counts to the store once a minute, and when it closes.
 type Meter struct {
-	store rows.Store
-	now   func() time.Time
+	store       rows.Store
+	now         func() time.Time
+	earliestNow func() time.Time // parties.Provider.EarliestNow
 
 	saving sync.Mutex // held by Save
 
@@ -43,8 +44,8 @@ type Meter struct {
 type traffic struct{ sent, received int64 }
 
 // NewMeter returns a meter that has counted nothing.
-func NewMeter(s rows.Store, now func() time.Time) *Meter {
-	return &Meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
+func NewMeter(s rows.Store, now, earliestNow func() time.Time) *Meter {
+	return &Meter{store: s, now: now, earliestNow: earliestNow, unsaved: map[registry.ID]traffic{}}
 }
 
 // Add counts bytes of a customer's traffic, in memory.
@@ -118,18 +119,16 @@ func (m *Meter) Pass() passes.Pass {
 	return passes.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
 }
 
-// NewMonth returns the current month, or "" if its pass has finished.
+// NewMonth returns the current month, or "" if its pass has finished, or no proof has confirmed the month yet.
 func (m *Meter) NewMonth(ctx context.Context) (string, error) {
-	var begun string
-	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil {
-		return "", err
+	month := m.now().UTC().Format(MonthLayout)
+	if month != m.earliestNow().UTC().Format(MonthLayout) { // a clock that is ahead would skip the months up to its own
+		return "", nil
 	}
 
-	// Another gate's clock may have reached the next month. A month beyond that comes from a wrong clock.
-	now := m.now().UTC()
-	month := now.Format(MonthLayout)
-	if begun == month || begun == now.Add(24*time.Hour).Format(MonthLayout) {
-		return "", nil
+	var begun string
+	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil || begun >= month {
+		return "", err
 	}
 	return month, nil
 }

@@ -63,8 +63,8 @@ type Ending struct {
 	Provider  registry.ID
 	Successor grant.Name
 
-	// StrandGone says that the grant only stops working here, because its holder has left. It gets no receipt, and can
-	// still be revoked or replaced. Release 0.19.0 takes its entry for that of an unknown invitation, and skips it.
+	// StrandGone says that the grant only stops working here, because its holder has left. It gets no receipt, and its
+	// company can still give it up. Release 0.19.0 takes its entry for that of an unknown invitation, and skips it.
 	StrandGone bool
 }
 
