@@ -3,7 +3,7 @@
 //
 // A file uses only what is declared on its own line and on later lines:
 //
-//	issuers.go                         Issuers: the gate's URL, and its former one after a move
-//	provider.go provider_url.go        Provider: the provider's record and key
-//	parties.go failures.go restore.go  Resolver: looks records up, and caches them
+//	issuers.go                                        Issuers: the gate's URL, and its former one after a move
+//	provider.go provider_url.go provider_rotation.go  Provider: the provider's record and key
+//	parties.go failures.go restore.go                 Resolver: looks records up, and caches them
 package parties
