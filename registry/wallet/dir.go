@@ -26,6 +26,7 @@ import (
 //	strands/SUFFIX/ID.*.json   disclosures of granted strands, by the end of the passport's identifier
 //	proofs/SUFFIX.json         the last proof of a record; SUFFIX.trust.txt is what it was verified by
 //	proofs/SUFFIX.since/OP     operations that are not in that proof yet
+//	proofs/SUFFIX.signed/OP    operations that this wallet has signed for somebody else to send
 //	trust.txt                  whose signatures proofs need, if the owner has put the file there
 //	outbox/…                   signed objects that are not confirmed yet
 //

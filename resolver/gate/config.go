@@ -38,7 +38,7 @@ type Config struct {
 
 	// Trust and Resolver configure the resolver with which the gate gets proved records from the registries. The gate
 	// overwrites Resolver.MaxStale and Resolver.Backoff. Resolver.Now is the gate's clock, too. Without
-	// Resolver.Timeout, a node may be silent for 3 s, and take resolver.GenerousTimeout in all.
+	// Resolver.Timeout, a node may be silent for 3 s (10 s if it is slow), and take resolver.GenerousTimeout in all.
 	Trust    resolver.Trust
 	Resolver resolver.Options
 

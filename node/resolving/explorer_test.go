@@ -1,0 +1,48 @@
+package resolving
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+func expectPage(t *testing.T, page string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		part, absent := strings.CutPrefix(part, "!")
+		if strings.Contains(page, part) == absent {
+			t.Errorf("has %q: got %t, want %t, in\n%s", part, absent, !absent, page)
+		}
+	}
+}
+
+func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
+	home, abroad := rogue.New(), rogue.NewIn("xa")
+	passport := home.AddCustomer(abroad)
+	homeNode, abroadNode := rogue.NewNode(), rogue.NewNode()
+	defer homeNode.Close()
+	defer abroadNode.Close()
+	homeNode.Show(home.Seal())
+	abroadNode.Show(abroad.Seal())
+
+	var skew atomic.Int64
+	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.Key(), homeNode.URL, abroad.Key(), abroadNode.URL)
+	config := Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}
+	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
+	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
+	defer s.Close()
+	expectPage(t, explore(s, "record?id="+string(passport)), "https://vault.example/", "!can't reach")
+
+	abroadNode.Show(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }))
+	skew.Store(int64(2 * resolver.DefaultRefresh))
+	expectPage(t, explore(s, "record?id="+string(passport)),
+		"We can't reach the registry of XA", "It is recent.", "Operation 0", "!can't get a current proof")
+}
