@@ -18,7 +18,7 @@ import (
 func procedureFounding(t *testing.T) {
 	d := newWorkspace(t)
 	d.boot(voters...)
-	g := d.section("Founding a registry")
+	g := d.section("Founding a registry").withSetting("manual-founding=true") // a real country's default, which the test country lacks
 	if out := g.run("dcann cluster init"); !strings.Contains(out, "accreditation.pem") {
 		t.Errorf("init does not say which keys to keep away from the nodes:\n%s", out)
 	}
