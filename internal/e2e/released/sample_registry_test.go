@@ -130,6 +130,9 @@ func openRegistry(s *site) {
 	if s.releaseAtLeast("a74ec59") {
 		backup = "--identity backup-key.txt xa.backup.age"
 	}
+	if !s.releaseAtLeast("2f6334b") { // the node has a checkpoint key by now, but this backup has no checkpoint
+		backup = "--unverified xa.backup"
+	}
 
 	s.Run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
