@@ -72,12 +72,6 @@ func parseChanges(files []File) (changes []ChangeFile) {
 		}
 	}
 
-	return MergeChanges(changes)
-}
-
-// MergeChanges returns the files of all lists in the order of their ranges.
-func MergeChanges(lists ...[]ChangeFile) []ChangeFile {
-	changes := slices.Concat(lists...)
 	slices.SortStableFunc(changes, func(a, b ChangeFile) int {
 		return cmp.Or(cmp.Compare(a.After, b.After), cmp.Compare(a.Last, b.Last))
 	})

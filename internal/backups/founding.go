@@ -2,7 +2,9 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 
 	"github.com/dcann/dcann/registry"
 )
@@ -12,6 +14,9 @@ func CheckNoRegistry(ctx context.Context, env Env, location string) error {
 	in := Input{Env: env}
 	defer in.Close()
 	catalog, err := in.List(ctx, location)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("backup-dir is missing: create it, or mount its disk: %w", err)
+	}
 	if err != nil {
 		return fmt.Errorf("backup-dir may have the backups of a registry: %w", err)
 	}

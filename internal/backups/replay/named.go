@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// restoreNamed restores the backup that the operator has named, with the change files beside it and those of --changes.
+// restoreNamed restores the backup that the operator has named, with the change files beside it, or else those of --changes.
 func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 	given, err := r.ListCandidates(ctx, r.Changes...)
 	if err != nil {
@@ -36,34 +36,32 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 		if r.Timeline != "" && r.Timeline != own {
 			return nil, backups.Usagef("--timeline is %.30q, but this backup is of the timeline %s", r.Timeline, own)
 		}
-		ofOthers := func(f backups.ChangeFile) bool { return f.Timeline != own }
 
-		around := r.listBeside(ctx)
-		if !r.NoChanges {
-			beside = slices.DeleteFunc(slices.Clone(around.Changes), func(f backups.ChangeFile) bool {
-				isGiven := slices.ContainsFunc(given.Changes, func(g backups.ChangeFile) bool { return g.Path() == f.Path() })
-				return ofOthers(f) || f.Last <= h.Index || isGiven
-			})
+		around := given
+		if len(r.Changes) == 0 {
+			around = r.listBeside(ctx)
 		}
-
-		if r.Timeline != "" {
-			return backups.MergeChanges(slices.DeleteFunc(given.Changes, ofOthers), beside), nil
-		}
-		timelines := slices.Concat(timelinesOf(around, h), timelinesOf(given, h))
-		if doubt := Doubt(st.Incarnations(), timelines); doubt != "" {
+		timelines := around.Of(backups.RegistrySeries(h.Country, "")).Timelines()
+		if doubt := Doubt(st.Incarnations(), timelines); doubt != "" && r.Timeline == "" {
 			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
 		}
-		return backups.MergeChanges(given.Changes, beside), nil
+
+		switch {
+		case r.NoChanges:
+			return nil, nil
+		case len(r.Changes) == 0:
+			beside = slices.DeleteFunc(around.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own || f.Last <= h.Index })
+			return beside, nil
+		case r.Timeline != "":
+			return slices.DeleteFunc(given.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own }), nil
+		}
+		return given.Changes, nil
 	})
 	ofChanges := err != nil && ctx.Err() == nil && !errors.Is(err, errUnknownKey) && !errors.Is(err, errTooLate)
-	if ofChanges && len(beside) > 0 && len(r.Changes) == 0 {
+	if ofChanges && len(beside) > 0 {
 		err = fmt.Errorf("%w. To restore the backup without the change files beside it, add --no-changes", err)
 	}
 	return done, err
-}
-
-func timelinesOf(c backups.Catalog, h archive.Header) []backups.Timeline {
-	return c.Of(backups.RegistrySeries(h.Country, "")).Timelines()
 }
 
 // listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.

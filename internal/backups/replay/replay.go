@@ -89,7 +89,8 @@ func (r *replayer) replay(ctx context.Context) error {
 	switch {
 	case leftOut > 0:
 		first := r.entries.waiting[0]
-		r.warn("writes that are left out: %d, from %s to %s. The first of them depends on the root zone, and no checkpoint covers it",
+		r.warn("writes that are left out: %d, from %s to %s. The first of them depends on the root zone, and no checkpoint covers it. "+
+			"To keep them, if nobody else could write the files, reset the node and restore again with --unverified",
 			leftOut, wire.Time(first.batch.Time), wire.Time(r.latest))
 	case last != nil && !last.isLastOfFile():
 		r.warn("--until lies within a file, which has a hash only for its end: the state after Raft entry %d is not compared",

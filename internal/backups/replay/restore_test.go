@@ -106,6 +106,14 @@ func TestNamedBackupBringsItsChangeFiles(t *testing.T) {
 	}
 }
 
+func TestChangesFlagReplacesFilesBesideBackup(t *testing.T) {
+	h := newHistory(t)
+	f := h.newRestore(t, "0-3 3-6")
+	f.nameBackup()
+	f.Changes = []string{h.newRestore(t, "3-4").Destination}
+	h.expectState(t, f, 4)
+}
+
 func TestPlanFailsForChangeFileThatKeyCannotOpen(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {

@@ -43,7 +43,7 @@ node still has its data, see dcann cluster recover instead. disaster.md in the m
 
 The command unpacks the full backup that leads to the latest recovery point, and replays all nodes'
 change files, verifying the state hash after each. A failed restore leaves nothing behind. If you
-name a single backup, the change files beside it are replayed too.
+name a single backup, the change files beside it are replayed too, or else those of --changes.
 
 The last checkpoint in the files must be signed by a key that you trust: the node's checkpoint key,
 or one from the policies that follow from its policy file, from its root zone, or from --trust. The
@@ -80,6 +80,7 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	case err != nil:
 		return err
 	case o.PlanOnly:
+		a.Say("a plan checks no signature. To check the last checkpoint's key too, run a test restore (--rehearse)")
 		r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes}
 		return r.PrintPlan(c.Context())
 	case o.Rehearsing:
