@@ -68,7 +68,8 @@ func TestAccredit(t *testing.T) {
 
 		// With a good file, the command still needs --yes.
 		accredit(serves(id), "", program.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
-		accredit(serves(id), "--yes", program.ExitOK, "active, epoch 1", "lists this identifier", `is now active, with name "Shop"; `, "; use Marketing:Age")
+		accredit(serves(id), "--yes", program.ExitOK, "active, epoch 1", "lists this identifier",
+			`is now active, with name "Shop"; `, "; use Marketing:Age")
 
 		// The applicant changes its record while the command checks the domain. That change must not be accredited.
 		update("--name", "Shop Two", "--use", "Advertising:Age")
