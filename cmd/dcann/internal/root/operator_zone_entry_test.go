@@ -56,7 +56,9 @@ func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		witness := b.runLine("witness key --key ./phone --name witness.xa.example") + "@http://127.0.0.1:1"
-		b.decide(b.writeEntry("keys", "--add-checkpoint-key ./next --add-accreditation-key ./safe --cosigner "+witness))
+		keys := b.writeEntry("keys", "--add-checkpoint-key ./next --add-accreditation-key ./safe --cosigner "+witness)
+		b.resultOf("zone propose --dir ./zone --out ./none.json --country %s", keys).expect(program.ExitUsage, "with --decision")
+		b.decide(keys)
 
 		// Both keys are in the zone before the policy has them.
 		c := b.decide(b.writeEntry("routine", "--contact desk"), "which its entry does not list")

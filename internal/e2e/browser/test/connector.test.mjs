@@ -85,7 +85,9 @@ test('two companies follow her address through a change and a dead vault, until 
   t.after(async () => {
     // later journeys must not be offered it
     await vault.remove()
-    await dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone --yes ${vault.id}`)
+    await dcann(
+      `org status --accreditation-key xz/accreditation.pem --status suspended --reason gone --yes ${vault.id}`,
+    )
   })
 
   const companies = [await startCompany(t, 'Flower Post'), await startCompany(t, 'Daily Paper')]

@@ -50,7 +50,7 @@ func (c *changes) add(f *pflag.FlagSet) {
 	f.StringArrayVar(&c.auditors, "auditor", nil, "a recognised auditor: `KEY@URL`, with the key from dcann witness key")
 	f.IntVar(&c.quorum.Witnesses, "need-witnesses", 0, "number of other countries that must cosign a log")
 	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "number of auditors that must cosign a log")
-	f.StringVar(&c.why.Decision, "decision", "", "reference to the board's decision, such as its minutes number; for a status or a new log")
+	f.StringVar(&c.why.Decision, "decision", "", "reference to the board's decision, such as its minutes; for a status, a log or its new key")
 	f.StringVar(&c.why.Reason, "reason", "", "reason for a country's status")
 }
 
@@ -273,6 +273,9 @@ func (c *changes) changeCountries(p *board.Proposal, base *federation.Zone) erro
 			return err
 		}
 		p.SetCountry(country, c.why)
+		if slices.ContainsFunc(p.Countries.Find(country.Code).Logs, func(l federation.Log) bool { return l.Decision == "" }) {
+			return fmt.Errorf("%s adds a log or a checkpoint key, so give the board's reference for it with --decision", path)
+		}
 	}
 
 	for _, text := range c.statuses {
