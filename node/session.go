@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -187,8 +188,8 @@ func (n *Node) apiConfig(s *session) api.Config {
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
 		Witnesses: func(country registry.Country) *proof.Trust {
-			trust, _ := n.witnessesOf(country)
-			return trust
+			inZone, _ := n.zone.witnesses(country)
+			return cmp.Or(n.witnesses, inZone) // a trust file replaces the operator's own file, if there is one
 		},
 		Warnings: func() []string { return n.publicWarnings(s) },
 		Role:     func() string { return n.role(s) },

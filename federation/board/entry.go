@@ -63,6 +63,21 @@ func (e Entry) Merge(versions []Version) (merged federation.Country, notes []str
 	return merged, e.notes(merged, kept), nil
 }
 
+// Overwrite returns the entry as it replaces the published country, which may be nil. It inherits only what no country can lack.
+func (e Entry) Overwrite(published *federation.Country) federation.Country {
+	c := e.Country
+	if published == nil {
+		return c
+	}
+
+	c.Operator = cmp.Or(c.Operator, published.Operator)
+	c.Contact = cmp.Or(c.Contact, published.Contact)
+	if len(c.Accreditation) == 0 {
+		c.Accreditation = e.mergeAccreditation(published)
+	}
+	return c
+}
+
 // takesOver reports whether the entry hands the country to a successor that the zone does not have for that log.
 func (e Entry) takesOver(published *federation.Country) bool {
 	return slices.ContainsFunc(e.Logs, func(l federation.Log) bool {

@@ -96,6 +96,7 @@ func TestOldZoneEntryUndoesNoLaterDecision(t *testing.T) {
 		spareKey := b.writeEntry("spare", "--add-accreditation-key ./safe")
 		b.decide(b.writeEntry("new-contact", "--contact second"))
 		b.propose(oldContact).expect(program.ExitUsage, "would undo the change of its contact", "--overwrite")
+		b.propose(oldContact+" --overwrite").expect(program.ExitOK, `"first"`) // it names no operator
 
 		// This entry has waited as long, but is about something else.
 		if c := b.decide(spareKey); c.Contact != "second" || len(c.Accreditation) != 2 {

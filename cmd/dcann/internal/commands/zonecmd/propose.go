@@ -236,8 +236,11 @@ func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
 
 // merge returns the country as the entry from path leaves it.
 func (c *changes) merge(path string, entry board.Entry, base *federation.Zone) (federation.Country, error) {
-	if base == nil || c.overwrite {
+	if base == nil {
 		return entry.Country, nil
+	}
+	if c.overwrite {
+		return entry.Overwrite(base.Find(entry.Code)), nil
 	}
 
 	versions, err := board.Versions(c.dir, base)
