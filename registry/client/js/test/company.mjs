@@ -63,8 +63,7 @@ const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url
 
 for (const { about, pages, reason, reset = false, ...expected } of testdata('changes.json')) {
   test(`changes: ${about}`, async (t) => {
-    const metadata = { dcann_features: pages ? ['news'] : [] }
-    const world = await play(t, { metadata, tokens: { '/one grantee': { access_token: 'token', expires_in: 300 } } })
+    const world = await play(t, { tokens: { '/one grantee': { access_token: 'token', expires_in: 300 } } })
     for (const [cursor, page] of Object.entries(pages ?? {})) {
       const receipts = page.receipts?.map((claims) => ({ receipt: `e30.${encode(claims)}.AAAA` })) ?? page.receipts
       world.routes[`/one/dcann/news?after=${cursor}&rewind=short`] = (res) => send(res, 200, { ...page, receipts })

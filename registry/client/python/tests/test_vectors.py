@@ -74,12 +74,11 @@ class FeedVectors(ServerTest):
     def test_vectors(self):
         for vector in load("resolver/company/testdata/changes.json"):
             with self.subTest(vector["about"]):
-                self.serve(vector.get("pages", {}))
+                self.serve(vector["pages"])
                 self.run_vector(vector)
 
     def serve(self, pages):
         self.vector = {
-            "metadata": {"dcann_features": ["news"] if pages else []},
             "tokens": {"/one grantee": {"access_token": "token", "expires_in": 300}},
         }
         self.routes = {}
