@@ -150,7 +150,7 @@ func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Siz
 // apply applies one entry. A refused command is an error.
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	batch := state.Batch{Time: w.time, Commands: commands}
-	_, _ = rand.Read(batch.Seed[:]) // never fails
+	_, _ = rand.Read(batch.Seed[:])     // never fails
 	data, err := w.state.Encode(&batch) // as its proposer, the store does not verify the signatures
 	if err != nil {
 		return nil, err
