@@ -91,8 +91,17 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	if err != nil {
 		return program.ConfigError(err)
 	}
+
+	var notes []string
+	if len(opts.keys) == 0 {
+		notes = append(notes, "this key comes from the registry itself and is unverified: "+
+			"compare it with the one that its operator has published")
+	}
 	if old == nil && witnesses == "" {
-		s.Say("this file requires no witness. If it replaces a file that does, pass that file as --from")
+		notes = append(notes, "the file requires no witness: to replace a file that does, pass that one as --from")
+	}
+	if notes != nil {
+		s.Say("%s", strings.Join(notes, "; "))
 	}
 	return s.Show(map[string]string{"key": keys[0], "trust": text}, func(w io.Writer) { fmt.Fprint(w, program.VisibleLines(text)) })
 }
@@ -129,8 +138,6 @@ func describeLog(ctx context.Context, opts *trustOptions) (keys []string, witnes
 	if err != nil {
 		return nil, "", err
 	}
-
-	s.Say("this key comes from the registry itself and is unverified: compare it with the one that its operator has published")
 	return []string{key}, about.Witnesses, nil
 }
 
