@@ -21,6 +21,7 @@ import { CsvReader } from './client/import/csv.js'
 import { readExport } from './client/import/index.js'
 import { Tokenizer } from './client/import/markup.js'
 import { samples, seeded, zip } from './client/test/exports.js'
+import { withUsualSign } from './client/test/import-answers.js'
 import { readZip } from './client/zip.js'
 
 configure({ useWebWorkers: false })
@@ -179,7 +180,7 @@ test('what zip.js encrypts is refused', async () => {
 
 test('ajv takes all records', async () => {
   for (const [name, text] of Object.entries(samples)) {
-    const { parts } = await readExport([new Blob([text])], { answers: { netflix: { profile: 'Ana' } } })
+    const { parts } = await readExport([new Blob([text])], { answers: withUsualSign({ profile: 'Ana' }) })
     const { shape, months, count } = parts[0]
     assert.ok(count > 0, `${name} has no records`)
 

@@ -3,7 +3,7 @@
 //   node opmaker.mjs http://127.0.0.1:7400
 //
 // It prints {"provider":…,"passports":[…]}.
-import { Registry, acceptance, create, disclose, generateKey, padStrands } from './client/index.js'
+import { Registry, acceptance, create, disclose, generateKey, padStrands } from '../../registry/client/js/index.js'
 
 const registry = new Registry(process.argv[2])
 const { country } = await registry.info()

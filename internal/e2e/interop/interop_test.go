@@ -96,7 +96,7 @@ func installModules(t *testing.T) string {
 var installedModules = sync.OnceValues(func() (string, error) {
 	const install = `mkdir "$1"
 		tar -C scripts/interop -cf - --exclude node_modules . | tar -C "$1" -xf -
-		cp -R registry/client/js/. "$1/client" # over the files that forward to it
+		cp -R registry/client/js/. "$1/client"
 		cd "$1"
 		npm ci --prefer-offline --no-audit --no-fund --loglevel=error`
 	ctx, cancel := context.WithTimeout(context.Background(), e2e.Timeout)
