@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,7 +20,7 @@ const passport = "did:dcann:xa:bsecret"
 // server has one route, whose path names a passport.
 type server struct {
 	http.Handler
-	log bytes.Buffer
+	log lockedBuffer
 }
 
 func newServer(handle http.HandlerFunc) *server {
@@ -197,4 +198,22 @@ func TestDownloadKeepsSendfileAndMakesNoID(t *testing.T) {
 	if w.source != file {
 		t.Errorf("ReadFrom got %T, want the file's own reader", w.source)
 	}
+}
+
+// lockedBuffer is a log that a timer may write to while the test reads it.
+type lockedBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (b *lockedBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+func (b *lockedBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
 }
