@@ -4,9 +4,9 @@ package verifycmd
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -48,7 +48,7 @@ func replaceLogs(old string, keys []string) (string, error) {
 	}
 
 	if !replaced {
-		return "", fmt.Errorf("the file of --from has no log of country %q: check --from and --registry", country)
+		return "", program.Usagef("the file of --from has no log of country %q: check --from and --registry", country)
 	}
 	_, err := proof.ParseTrust([]byte(text.String()))
 	return text.String(), err
