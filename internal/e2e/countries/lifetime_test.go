@@ -368,8 +368,8 @@ func (f *lifetime) restoreAfterRotation() {
 // takeOver follows "Taking over a country". The successor has one node, and its own witness.
 func (f *lifetime) takeOver() {
 	heir := f.add("heir", "serve --config heir/n0/node.yaml --min-free 32MiB --http")
-	f.dcann("cluster init --dir heir --country xa --log-host heir.example --set policy= --set shutdown-delay=0s --node n0=%s,%s",
-		heir.peer, heir.address)
+	f.dcann("cluster init --dir heir --country xa --log-host heir.example --set policy= --set shutdown-delay=0s --node n0=%s,%s%s",
+		heir.peer, heir.address, follow)
 	f.witness = f.cosigner("witness", "heir")
 	f.start(f.processes[len(f.processes)-1])
 
