@@ -16,7 +16,7 @@ import (
 // the zone, so an entry knows only a part of it, and may have waited for the board while other decisions were published.
 
 // Entry is what a country's operator asks the board to change. A member that it omits keeps its published value. Its keys are
-// added to the published ones, and a key ends only if Drop names it, or if a new log replaces its log.
+// added to the published ones, and a key ends only if Drop names it, or if a new log or a key in Allowed replaces it.
 type Entry struct {
 	federation.Country `json:",inline"`
 
@@ -26,6 +26,9 @@ type Entry struct {
 	Drop         []string `json:"dropKeys,omitempty"` // accreditation keys, and the keys of logs
 	DropCosigner bool     `json:"dropCosigner,omitzero"`
 	AllWitnesses bool     `json:"witnessedByAll,omitzero"` // clears WitnessedBy
+
+	// Allowed has the checkpoint keys of the country's verified policy. Older keys of their logs end.
+	Allowed []string `json:"policyLogKeys,omitempty"`
 
 	// Claimed has the accreditation keys that the nodes state, if no signed policy confirms them. It changes nothing in the zone.
 	Claimed []jws.Multikey `json:"unverifiedKeys,omitempty"`
@@ -46,7 +49,7 @@ func (e Entry) Merge(versions []Version) (merged federation.Country, notes []str
 	}
 
 	merged = e.mergeMembers(published)
-	merged.Logs = e.mergeLogs(published)
+	merged.Logs = e.mergeLogs(versions)
 	merged.Accreditation = e.mergeAccreditation(published)
 	if len(merged.Accreditation) == 0 || len(merged.Logs) == 0 {
 		return merged, nil, invalid("it leaves %s without an accreditation key or without a log", e.Code)
@@ -130,17 +133,33 @@ func (e Entry) mergeMembers(published *federation.Country) federation.Country {
 }
 
 // mergeLogs returns the entry's logs, and the other published keys of those logs. SetCountry ends the rest.
-func (e Entry) mergeLogs(published *federation.Country) []federation.Log {
+func (e Entry) mergeLogs(versions []Version) []federation.Log {
 	logs := slices.Clone(e.Logs)
 	origins := currentOrigins(&e.Country)
-	for _, old := range published.Logs {
+	for _, old := range versions[0].Countries.Find(e.Code).Logs {
 		isListed := slices.ContainsFunc(e.Logs, func(l federation.Log) bool { return l.Key == old.Key })
 		isReplaced := len(origins) > 0 && !slices.Contains(origins, originOf(old))
-		if !old.Ended && !isListed && !isReplaced {
+		if !old.Ended && !isListed && !isReplaced && !e.supersedes(old, versions) {
 			logs = append(logs, old)
 		}
 	}
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.Drop, l.Key) })
+}
+
+// supersedes reports whether the zone had old before any of the keys that the policy allows for its log. A policy without
+// checkpoint keys allows all, so Drop may lack such a key. A key that came later awaits its turn in a rotation.
+func (e Entry) supersedes(old federation.Log, versions []Version) bool {
+	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
+	if slices.Contains(e.Allowed, old.Key) || !slices.ContainsFunc(e.Allowed, ofSameLog) {
+		return false
+	}
+
+	isOld := func(l federation.Log) bool { return l.Key == old.Key }
+	isAllowed := func(l federation.Log) bool { return ofSameLog(l.Key) && slices.Contains(e.Allowed, l.Key) }
+	return slices.ContainsFunc(versions, func(v Version) bool {
+		c := v.Countries.Find(e.Code)
+		return c != nil && slices.ContainsFunc(c.Logs, isOld) && !slices.ContainsFunc(c.Logs, isAllowed)
+	})
 }
 
 func (e Entry) mergeAccreditation(published *federation.Country) []jws.Multikey {

@@ -22,7 +22,8 @@ type Version struct {
 }
 
 // Versions returns base, which d has, and then the earlier versions, newest first. It stops at a version that d lacks, as after
-// the loss of the keeper. The earlier ones are not verified, so they may only be a reason to refuse a change.
+// the loss of the keeper. The earlier ones are not verified, so they may only be a reason to refuse a change,
+// or to end a key that the country's policy does not allow.
 func Versions(d federation.Dir, base *federation.Zone) ([]Version, error) {
 	all := []Version{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
 	for number := base.Version.Targets.Version - 1; number > 0; number-- {

@@ -2,6 +2,7 @@ package root
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -86,6 +87,28 @@ func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
 		// A signed policy drops a key.
 		b.changePolicy("--key ./xa/accreditation.pem --accreditation ./safe")
 		expectKeys(t, b.decide(b.writeEntry("withdrawn", "")), 1, 1)
+	})
+}
+
+// The first policy lists no checkpoint key, so no policy names the key that the second one replaces.
+func TestZoneEntryEndsKeyThatNoPolicyListed(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b := zoneBoard{newEmigrant(t, "xa")}
+		c := b.decide(b.writeEntry("add", "--add-checkpoint-key ./next"))
+		first, next := c.Logs[0].Key, c.Logs[1].Key
+		b.changePolicy("--key ./xa/accreditation.pem --checkpoint " + next)
+		b.writeFile("xa/n1/checkpoint-key.pem", string(rogue.Must(os.ReadFile(b.file("next")))))
+		b.nodes["xa"].Stop(os.Interrupt)
+		b.start("xa")
+
+		c = b.decide(b.writeEntry("replaced", ""), "retired log key")
+		if keys := c.LogLines(); strings.Contains("\n"+keys, "\nlog "+first) || !strings.Contains(keys, next) {
+			t.Errorf("the zone has the keys %s, want only %s", keys, next)
+		}
+
+		// The key of the next rotation is not in the policy either, and must stay.
+		b.decide(b.writeEntry("third", "--add-checkpoint-key ./safe"))
+		expectKeys(t, b.decide(b.writeEntry("routine", "--contact desk")), 2, 1)
 	})
 }
 

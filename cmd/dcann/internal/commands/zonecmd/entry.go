@@ -1,6 +1,7 @@
 package zonecmd
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
@@ -20,8 +22,7 @@ import (
 )
 
 func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
-	var entry board.Entry
-	var keys keyFlags
+	var options entryOptions
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR [--operator NAME --contact ADDRESS]",
 		Short: "print a country's entry, to join the zone or to change it",
@@ -53,61 +54,82 @@ The command fails if a restored node has not started its new log.`,
   dcann zone entry --cluster D --endpoint https://registry.example \
       --add-checkpoint-key next-key.pem > fr.json`,
 		Args: cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error { return options.run(c.Context(), s, read) },
 	}
 
-	f := c.Flags()
-	dir := f.String("cluster", "", "directory created by dcann cluster init")
-	f.StringVar(&entry.Operator, "operator", "", "name of the registry's operator")
-	f.StringVar(&entry.Contact, "contact", "", "the operator's contact address")
-	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: from their addresses and certificates)")
-	cosigner := f.String("cosigner", "",
-		"the witness that this country runs for the others: `KEY@URL`, with the key from dcann witness key")
-	successor := f.String("successor", "", "your accreditation `key`, if you are taking over the country: a key file or a Multikey")
-	f.BoolVar(&entry.DropCosigner, "drop-cosigner", false, "remove this country's witness from the zone")
-	witnessedBy := f.StringSlice("witnessed-by", nil, "`codes` of the only countries whose cosignatures count for this one, or all")
-	keys.add(f)
-	offline := f.Bool("offline", false, "do not probe the endpoints")
-
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@")
-		if *cosigner != "" && entry.Cosigner.URL == "" {
-			return program.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
-		}
-		if *cosigner != "" && entry.DropCosigner {
-			return program.Usagef("give --cosigner or --drop-cosigner, but not both")
-		}
-		if *successor != "" && (entry.Operator == "" || entry.Contact == "") {
-			return program.Usagef("--successor needs --operator and --contact, because a new operator inherits nothing")
-		}
-		if err := setWitnessedBy(&entry, *witnessedBy); err != nil {
-			return err
-		}
-		entry.Created = s.Now().UTC().Truncate(time.Second)
-
-		voter, err := readCluster(s, &entry.Country, *dir, read)
-		if err != nil {
-			return program.Usagef("--cluster %s: %w", *dir, err)
-		}
-
-		var answers []endpointAnswer
-		if !*offline {
-			answers, err = askEndpoints(c.Context(), s, entry.Endpoints)
-			if err != nil {
-				return err
-			}
-		}
-		if err := addKeys(c.Context(), s, &entry, *dir, voter, *successor, answers); err != nil {
-			return program.ConfigError(err)
-		}
-		if err := keys.apply(s, &entry); err != nil {
-			return err
-		}
-
-		reportEndpoints(c.Context(), s, entry.Country, answers)
-		return program.WriteJSON(s.Stdout, entry)
-	}
+	options.add(c.Flags())
 	cli.Required(c, "cluster")
 	return c
+}
+
+// entryOptions are the flags of dcann zone entry.
+type entryOptions struct {
+	entry                    board.Entry
+	keys                     keyFlags
+	dir, cosigner, successor string
+	witnessedBy              []string
+	offline                  bool
+}
+
+func (o *entryOptions) add(f *pflag.FlagSet) {
+	f.StringVar(&o.dir, "cluster", "", "directory created by dcann cluster init")
+	f.StringVar(&o.entry.Operator, "operator", "", "name of the registry's operator")
+	f.StringVar(&o.entry.Contact, "contact", "", "the operator's contact address")
+	f.StringSliceVar(&o.entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: from their addresses and certificates)")
+	f.StringVar(&o.cosigner, "cosigner", "",
+		"the witness that this country runs for the others: `KEY@URL`, with the key from dcann witness key")
+	f.StringVar(&o.successor, "successor", "",
+		"your accreditation `key`, if you are taking over the country: a key file or a Multikey")
+	f.BoolVar(&o.entry.DropCosigner, "drop-cosigner", false, "remove this country's witness from the zone")
+	f.StringSliceVar(&o.witnessedBy, "witnessed-by", nil,
+		"`codes` of the only countries whose cosignatures count for this one, or all")
+	o.keys.add(f)
+	f.BoolVar(&o.offline, "offline", false, "do not probe the endpoints")
+}
+
+// parse checks the flags, and completes the entry from those that need no file.
+func (o *entryOptions) parse() error {
+	entry := &o.entry
+	entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(o.cosigner, "@")
+	switch {
+	case o.cosigner != "" && entry.Cosigner.URL == "":
+		return program.Usagef("--cosigner %q: expected KEY@URL", o.cosigner)
+	case o.cosigner != "" && entry.DropCosigner:
+		return program.Usagef("give --cosigner or --drop-cosigner, but not both")
+	case o.successor != "" && (entry.Operator == "" || entry.Contact == ""):
+		return program.Usagef("--successor needs --operator and --contact, because a new operator inherits nothing")
+	}
+	return setWitnessedBy(entry, o.witnessedBy)
+}
+
+func (o *entryOptions) run(ctx context.Context, s *program.Session, read ReadNode) error {
+	if err := o.parse(); err != nil {
+		return err
+	}
+	entry := &o.entry
+	entry.Created = s.Now().UTC().Truncate(time.Second)
+
+	voter, err := readCluster(s, &entry.Country, o.dir, read)
+	if err != nil {
+		return program.Usagef("--cluster %s: %w", o.dir, err)
+	}
+
+	var answers []endpointAnswer
+	if !o.offline {
+		answers, err = askEndpoints(ctx, s, entry.Endpoints)
+		if err != nil {
+			return err
+		}
+	}
+	if err := addKeys(ctx, s, entry, o.dir, voter, o.successor, answers); err != nil {
+		return program.ConfigError(err)
+	}
+	if err := o.keys.apply(s, entry); err != nil {
+		return err
+	}
+
+	reportEndpoints(ctx, s, entry.Country, answers)
+	return program.WriteJSON(s.Stdout, entry)
 }
 
 // setWitnessedBy reads the values of --witnessed-by.

@@ -79,6 +79,7 @@ func addPolicyKeys(ctx context.Context, s *program.Session, entry *board.Entry, 
 
 	entry.Accreditation = slices.Clone(chain[len(chain)-1].Accreditation)
 	entry.Drop = droppedKeys(chain)
+	entry.Allowed = chain[len(chain)-1].Checkpoint
 	if root.first == nil || !slices.Equal(entry.Accreditation, root.first.Accreditation) {
 		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", entry.Accreditation)
 		warnOfUnknownKeys(s, root, chain)
