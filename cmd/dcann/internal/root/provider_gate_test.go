@@ -172,6 +172,22 @@ func TestGateBackupAndRestore(t *testing.T) {
 	})
 }
 
+// A journal that was moved without its setting, or whose disk is not mounted, must not be replaced by an empty one.
+func TestGateWithLostJournalRequiresAcceptLoss(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		f.stop(syscall.SIGTERM)
+
+		f.check(os.Rename(f.file("revocations"), f.file("elsewhere")))
+		f.expectGate(program.ExitUsage, "correct the setting revocations")
+		hint := regexp.MustCompile(`--accept-loss ([^\s,]+)`).FindStringSubmatch(f.expectGate(program.ExitUsage, "does not exist"))
+		f.start("--accept-loss", hint[1])
+		f.stop(syscall.SIGTERM)
+		f.start()
+	})
+}
+
 // A gate whose database has vanished must not start empty, unless the provider confirms the loss with --accept-loss.
 func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -2,13 +2,17 @@ package gatecmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // This file keeps the revocation journal out of the data directory. A restored copy of that directory would roll back the
@@ -34,6 +38,21 @@ func (r *role) checkJournalPath(s *server.Settings) error {
 			"best on another disk", s.Service.Data)
 	}
 	return nil
+}
+
+// checkJournalExists refuses to start a second journal for a local store. A restore with the first one would lack the revocations
+// in the second. On a shared store, each new gate starts a journal.
+func (r *role) checkJournalExists(ctx context.Context, env *server.Env, store storage.Rows) error {
+	journal := r.revocationsPath(env.Settings)
+	if r.stores.store != "" || !r.acceptLoss.at.IsZero() || !isAbsent(journal) {
+		return nil
+	}
+	if hasRun, err := gate.HasRun(ctx, store); !hasRun {
+		return err
+	}
+	return program.Usagef("the gate has run before, but its revocation journal %s does not exist: mount its disk, or correct "+
+		"the setting revocations. If the journal is lost, start once with --accept-loss %s, and make a backup",
+		journal, env.Session.Now().UTC().Format(time.RFC3339))
 }
 
 // Warnings tells the provider of an existing gate to move its journal.
