@@ -564,6 +564,9 @@ export function originalLifetime(grant) {
  */
 export const renew = (session, grant, signer, links) =>
   session.exclusive('grant', async () => {
+    // The grant may have expired while its screen was open. Its company would never learn of a successor.
+    if (session.now() >= grant.content.exp) throw new Problem('error.grant.lapsed')
+
     const listed = await grantsAt(session, grant.content.aud)
     const present = listed.find(({ name }) => name === grant.name)
     if (!present) throw new Problem('error.grant.changed')

@@ -134,9 +134,6 @@ async function confirmAndRenew(session, grant) {
   if (!confirmed) return
 
   const signer = await session.grantSigner()
-
-  // The grant may have expired while this screen was open. Its company would never learn of a successor.
-  if (session.now() >= grant.content.exp) throw new Problem('error.grant.lapsed')
   const successor = await renew(session, grant, signer, links)
   toast(t('grant.renewed'))
   await navigate(`#/permissions/${successor.name}`, { replace: true })
