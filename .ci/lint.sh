@@ -21,7 +21,7 @@ whole_lint() {
   actionlint
   lint_javascript
   lint_python
-  scripts/noble/bundle.sh | cmp - internal/apps/webwallet/page/lib/noble-curves.min.js || fail 'bundle it anew: see scripts/noble/bundle.sh'
+  scripts/noble/bundle.sh --check || fail 'run scripts/noble/bundle.sh'
   lint_go
   files '*.go' | xargs go run ./internal/repocheck/hiddenstmt
   go -C scripts/release build -o "$work/typecheck" ./typecheck

@@ -158,6 +158,38 @@ func TestSwaggerUIHasItsNotices(t *testing.T) {
 	}
 }
 
+func TestBundledPackagesHaveTheirOwnNotices(t *testing.T) {
+	r := release{work: t.TempDir()}
+	for _, dir := range bundleDirs {
+		if err := os.CopyFS(r.source(dir), os.DirFS(filepath.Join("../..", dir))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	lock, err := os.ReadFile(filepath.Join("../..", pageLock))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(r.source(), fstest.MapFS{pageLock: {Data: lock}}); err != nil {
+		t.Fatal(err)
+	}
+
+	all, err := r.pageComponents()
+	if err != nil {
+		t.Fatal(err)
+	}
+	authors := map[string]string{
+		"@noble/curves": "Paul Miller", "@noble/hashes": "Paul Miller", "@scure/base": "Paul Miller", "uqr": "Project Nayuki",
+	}
+	if len(all) != len(authors) {
+		t.Errorf("got %d packages, want %d", len(all), len(authors))
+	}
+	for _, c := range all {
+		if !slices.Equal(c.licences, []string{"MIT"}) || !strings.Contains(string(c.notices), authors[c.path]) {
+			t.Errorf("%s has the licences %v and the notice %q, want MIT and %q", c.path, c.licences, c.notices, authors[c.path])
+		}
+	}
+}
+
 func TestModuleWithoutLicenceIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "LICENSE"), []byte("All rights reserved.\n"), 0o644); err != nil {

@@ -10,12 +10,14 @@ import (
 )
 
 const (
-	pageLock      = "scripts/noble/package-lock.json"
-	pageLibraries = "internal/apps/webwallet/page/lib" // has their licence
-	swaggerUI     = "internal/core/explorer/apireference/swagger-ui"
+	pageLock  = "scripts/noble/package-lock.json"
+	swaggerUI = "internal/core/explorer/apireference/swagger-ui"
 )
 
-// pageComponents returns the npm packages that the program embeds in the browser wallet's page.
+// bundleDirs are where scripts/noble/bundle.sh writes the bundles, and the licence of each package.
+var bundleDirs = []string{"internal/apps/webwallet/page/lib", "registry/client/js/lib"}
+
+// pageComponents returns the npm packages that the program embeds in the browser wallet's page and the JavaScript client.
 func (r *release) pageComponents() ([]component, error) {
 	text, err := os.ReadFile(r.source(pageLock))
 	if err != nil {
@@ -38,13 +40,28 @@ func (r *release) pageComponents() ([]component, error) {
 			continue
 		}
 
+		licenceDir, err := r.bundleLicenceDir(name)
+		if err != nil {
+			return nil, err
+		}
 		c := component{path: name, version: lock.Packages[dir].Version, npm: true}
-		if err := c.readNotices([]string{r.source(pageLibraries)}); err != nil {
+		if err := c.readNotices([]string{licenceDir}); err != nil {
 			return nil, err
 		}
 		all = append(all, c)
 	}
 	return all, nil
+}
+
+// bundleLicenceDir returns the directory with the licence of a bundled npm package.
+func (r *release) bundleLicenceDir(name string) (string, error) {
+	for _, bundles := range bundleDirs {
+		dir := r.source(bundles, "licences", strings.TrimPrefix(name, "@"))
+		if _, err := os.Stat(dir); err == nil {
+			return dir, nil
+		}
+	}
+	return "", fmt.Errorf("found no licence of %s, which %s lists: add the package to scripts/noble/bundle.sh", name, pageLock)
 }
 
 // swaggerComponent returns Swagger UI, which the program embeds in the API reference through a Go module.

@@ -20,7 +20,8 @@ function add() {
 }
 
 function remove() {
-  const files = ['.', 'import', 'company'].flatMap((dir) => readdirSync(dir).map((name) => `${dir}/${name}`))
+  const dirs = ['.', 'import', 'company', 'lib']
+  const files = dirs.flatMap((dir) => readdirSync(dir).map((name) => `${dir}/${name}`))
   const generated = files.filter((name) => name.endsWith('.d.ts') && name !== './index.d.ts')
   for (const name of [...generated, 'LICENSE']) rmSync(name, { force: true })
 }

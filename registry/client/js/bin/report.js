@@ -60,8 +60,10 @@ const noteMessages = {
   types: () =>
     'no amount has a minus, so the type of each transaction gives its direction. ' +
     'If all of them are money that you received, add --sign received',
+  guessed: (_, { file, text }) =>
+    `${file} is not UTF-8, and was read as ${text}. If letters are wrong, download or save it as UTF-8`,
   encoding: (_, { file, text }) =>
-    `WARNING: ${file}: its encoding is unknown or damaged, so letters may be wrong, as in "${text}". ` +
+    `WARNING: ${file}: its encoding is damaged, so letters may be wrong, as in "${text}". ` +
     'Download or save it as UTF-8',
   name: (where, { text }) =>
     `${where}: every row names "${text}". That is taken for the other party, but may be your own name`,

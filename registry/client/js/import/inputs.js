@@ -50,6 +50,8 @@ export async function inputsOf(file, ignored, run) {
   const reader = recognise(head.text, layoutsByRank.flat())
   if (reader) return [{ name, size: file.size, stream: () => file.stream(), ...reader }]
 
+  if (isWideText(head.text)) throw refusal('encoding')
+
   // Many banks give a web page the name of an Excel file.
   if (/\.xls$/i.test(name) && /^\s*</.test(head.text)) throw formatRefusal('XLS')
 
@@ -62,6 +64,12 @@ export async function inputsOf(file, ignored, run) {
  * @param {Uint8Array} bytes
  */
 const isCompoundFile = (bytes) => bytes[0] === 0xd0 && bytes[1] === 0xcf && bytes[2] === 0x11
+
+/**
+ * UTF-32, and UTF-16 without a byte order mark, have zero bytes between their letters.
+ * @param {string} head
+ */
+const isWideText = (head) => /([ -~]\0{1,3}){8}/.test(head.slice(0, 1024))
 
 /**
  * The name of a format that banks offer, and that has no reader.
@@ -116,11 +124,13 @@ async function zipInputs(entries, ignored, run) {
 
   const inputs = []
   let hasNestedZip = false
+  let hasWideText = false
   let format
   for (const entry of entries) {
     await run.yieldIfDue()
     const head = await headOf(entry.stream())
     hasNestedZip ||= isZip(head.bytes)
+    hasWideText ||= isWideText(head.text)
     format ??= unsupportedFormat(head)
 
     const reader = recognise(head.text, layoutsWithHeader)
@@ -139,7 +149,8 @@ async function zipInputs(entries, ignored, run) {
 
   if (inputs.length > 0) return inputs
   if (hasNestedZip) throw refusal('zip_nested')
-  throw format ? formatRefusal(format) : refusal('unknown_kind')
+  if (format) throw formatRefusal(format)
+  throw refusal(hasWideText ? 'encoding' : 'unknown_kind')
 }
 
 /** Matches a row with digits in two cells, which may be a payment that was not recognised. */

@@ -23,6 +23,7 @@ export const limits = {
 const messages = {
   unknown_kind: "this is no bank's CSV, XLSX, OFX or CAMT file, and no history from Amazon, Spotify or Netflix",
   empty: 'the file is empty: download it again',
+  encoding: 'the file is UTF-32, or UTF-16 without a byte order mark: save it as UTF-8',
   spreadsheet: 'this is an office document other than XLSX: save it as XLSX or CSV',
   no_transactions: 'the file has no transactions: download it again, or for another period',
   no_table:

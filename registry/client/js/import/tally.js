@@ -274,13 +274,13 @@ export class Tally {
   }
 
   /**
-   * Keeps the first note of each kind.
+   * Keeps the first note of each kind, and of each guessed encoding.
    * @param {Note['kind']} kind
    * @param {number} row
    * @param {string} [text]
    */
   addNote(kind, row, text) {
-    if (this.notes.some((note) => note.kind === kind)) return
+    if (this.notes.some((note) => note.kind === kind && (kind !== 'guessed' || note.text === text))) return
 
     this.notes.push({ kind, file: this.#currentFile, row, ...(text ? { text: oneLine(text, 30) } : {}) })
   }

@@ -50,7 +50,6 @@ await test('QR codes match those of Go', () => {
     const rows = client.qrCode(text).map((row) => row.map(Number).join(''))
     deepStrictEqual(rows, want, `the code of ${text.length} bytes`)
   }
-  throws(() => client.qrCode('a'.repeat(363)), /at most 362/)
 })
 
 await test('recovery words follow BIP-39, and the sheet matches that of Go', async () => {

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { File } from 'node:buffer'
 import { test } from 'node:test'
 import { limits, readExport } from '../import/index.js'
+import { decode } from '../import/text.js'
 import { zip } from './exports.js'
 import { camtFile, march, ofxFile, xlsxFile, xlsxParts } from './formats.js'
 import { answering, withUsualSign } from './import-answers.js'
@@ -270,37 +271,89 @@ test('a filled column beats a constant or empty one, changes no id, and yields t
   }
 })
 
-test('an encoding that fits badly gives a warning', async () => {
-  const findings = async (encoding, text) => {
-    // TextEncoder writes only UTF-8, so look each character up in the encoding's table.
-    const allBytes = Uint8Array.from({ length: 256 }, (_, i) => i)
-    const characters = new TextDecoder(encoding).decode(allBytes, { stream: true })
-    const encoded = Uint8Array.from(`Date,Amount EUR,Text\n2026-03-01,-4,${text}`, (char) => characters.indexOf(char))
-    const part = await read(encoded)
-    return part.findings
-  }
+/** TextEncoder writes only UTF-8, so this looks each character up in the table of an encoding of one byte. */
+function encodeAs(encoding, text) {
+  const allBytes = Uint8Array.from({ length: 256 }, (_, i) => i)
+  const characters = new TextDecoder(encoding).decode(allBytes, { stream: true })
+  return Uint8Array.from(text, (char) => characters.indexOf(char))
+}
 
+const paymentFor = (text) => `Date,Amount EUR,Text\n2026-03-01,-4,${text}`
+
+test('the code pages of banks are told apart, and each guess is named', async () => {
   const cases = [
     { encoding: 'windows-1252', text: 'Café Größe 3 €' },
     { encoding: 'windows-1250', text: 'Opłata żółć' },
     { encoding: 'windows-1251', text: 'Оплата услуг' },
   ]
   for (const { encoding, text } of cases) {
-    assert.deepEqual(await findings(encoding, text), [], text)
+    const { words, notes } = await read(encodeAs(encoding, paymentFor(text)))
+    assert.deepEqual(words, [`/${text}`])
+    assert.deepEqual(notes, [{ kind: 'guessed', file: 'file', row: 1, text: encoding }])
+
+    assert.deepEqual((await read(paymentFor(text))).notes, [], 'UTF-8')
+    assert.deepEqual((await read(Buffer.from(`\ufeff${paymentFor(text)}`, 'utf16le'))).notes, [], 'UTF-16')
   }
+
+  // Files of one layout make one part, which names each of their encodings once.
+  const files = [...cases, ...cases].map(
+    ({ encoding, text }) => new File([encodeAs(encoding, paymentFor(text))], encoding),
+  )
+  const { parts } = await readExport(files, { answers: withUsualSign({}) })
+  assert.deepEqual(
+    parts[0].notes.map(({ file, text }) => [file, text]),
+    cases.map(({ encoding }) => [encoding, encoding]),
+  )
 
   const unsupportedEncodings = [
     { encoding: 'windows-1253', text: 'Αγορά με κάρτα' },
     { encoding: 'windows-1254', text: 'Alışveriş' },
     { encoding: 'koi8-r', text: 'Оплата услуг' },
-    { encoding: 'ibm866', text: 'Оплата услуг' },
-    { encoding: 'windows-1255', text: 'כרטיס אשראי' },
-    { encoding: 'windows-1257', text: 'Mokėjimas už šildymą' },
+    { encoding: 'macintosh', text: 'Müller Bäcker' },
   ]
   for (const { encoding, text } of unsupportedEncodings) {
-    assert.deepEqual(await findings(encoding, text), ['encoding'], encoding)
+    const { findings } = await read(encodeAs(encoding, paymentFor(text)))
+    assert.ok(findings.includes('guessed'), encoding)
   }
+})
 
+// The ids of records depend on their text, and browsers cut a file's stream at different places.
+test('the text of a file does not depend on where its stream is cut', async () => {
+  const text = paymentFor('Przelew środków, opłata')
+  const files = [Buffer.from(text), Buffer.from(`\ufeff${text}`, 'utf16le'), encodeAs('windows-1250', text)]
+  for (const bytes of files) {
+    for (let cut = 0; cut < bytes.length; cut++) {
+      let decoded = ''
+      for await (const piece of decode([bytes.subarray(0, cut), bytes.subarray(cut)])) decoded += piece
+      assert.equal(decoded, text, `cut at ${cut}`)
+    }
+  }
+})
+
+test('a quote that closes within a CSV cell swallows no later payment', async () => {
+  const { amounts, words, failed } = await read([
+    'Date,Text,Amount EUR',
+    '2026-03-01,"Zur Post" Gasthof,-24.50',
+    '2026-03-02,Bakery,-3.20',
+    '2026-03-03,"Fuel",-60.00',
+  ])
+  assert.equal(amounts, '-24.50 -3.20 -60.00')
+  assert.match(words[0], /Zur Post.* Gasthof$/)
+  assert.deepEqual(failed, [])
+})
+
+test('a bare < in an OFX text does not swallow the next tag', async () => {
+  const { amounts, words } = await read([
+    '<OFX><STMTRS><CURDEF>EUR<BANKTRANLIST>',
+    '<STMTTRN><TRNTYPE>FEE<DTPOSTED>20260301<FITID>1<MEMO>Fee for a balance <500 EUR',
+    '<TRNAMT>-4.90</STMTTRN>',
+    '</BANKTRANLIST></STMTRS></OFX>',
+  ])
+  assert.equal(amounts, '-4.90')
+  assert.deepEqual(words, ['/Fee for a balance <500 EUR'])
+})
+
+test('a damaged letter gives a warning', async () => {
   // UTF-8 that was encoded twice.
   const { notes } = await read(['Date,Amount EUR,Text', '2026-03-01,-4,Zum BÃ¤cker'])
   assert.equal(notes[0].text, 'BÃ¤cker')

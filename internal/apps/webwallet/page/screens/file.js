@@ -1,4 +1,5 @@
 // The screen of one file. Its content is untrusted, so it is shown only as text or as a picture.
+import { decode } from '../../../../../registry/client/js/import/text.js'
 import { Problem } from '../model/problem.js'
 import { filesOf, vaultWithoutTrash } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
@@ -103,8 +104,13 @@ async function preview(files, item, signal) {
  * @param {boolean} isTruncated
  */
 async function textPreview(content, isTruncated) {
-  const text = decodeText(new Uint8Array(await content.arrayBuffer()))
-  if (!text) return noPreview(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView'))
+  const bytes = new Uint8Array(await content.arrayBuffer())
+  let text = ''
+  for await (const piece of decode([bytes])) text += piece
+  if (isTruncated) text = text.replace(/\ufffd$/, '') // the cut may be within a character
+
+  const isBinary = /(?![\t\n\r\f])\p{Cc}|^%PDF-/u.test(text)
+  if (!text || isBinary) return noPreview(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView'))
   return [
     h('pre', { class: 'preview code', tabindex: 0, role: 'region', 'aria-label': t('file.content') }, text),
     isTruncated && note(t('file.cut')),
@@ -113,25 +119,3 @@ async function textPreview(content, isTruncated) {
 
 /** @param {string} why */
 const noPreview = (why) => emptyState('file', paragraph(why))
-
-/**
- * The text at the beginning of a file, as programs save it: UTF-8, UTF-16 or Windows-1252.
- * @param {Uint8Array} bytes
- */
-function decodeText(bytes) {
-  /** @type {Record<string, string | undefined>} */
-  const byteOrderMarks = { '255,254': 'utf-16le', '254,255': 'utf-16be' }
-  const encoding = byteOrderMarks[bytes.slice(0, 2).join()]
-  let text
-  try {
-    text = new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes, {
-      // A truncated file may end in the middle of a character, which is no error in a stream.
-      stream: bytes.length === maxTextBytes,
-    })
-  } catch {
-    text = new TextDecoder('windows-1252').decode(bytes)
-  }
-
-  const isBinary = /(?![\t\n\r\f])\p{Cc}|^%PDF-/u.test(text)
-  return isBinary ? undefined : text
-}
