@@ -50,3 +50,27 @@ func TestResolveWaitsForSlowPublication(t *testing.T) {
 		}
 	})
 }
+
+// Each write comes right after a checkpoint, so the next one is a second away.
+func TestResolveWaitsOnlyForChangesOfItsRecord(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "owner", "grant")
+		id := p.mustRun("passport", "create", "--rotation", p.file("owner"))
+		trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
+		p.mustRun("prove", id)
+
+		for _, args := range [][]string{{"resolve", "--trust", trust, id}, {"prove", id}} {
+			p.mustRun("key", "new", "--out", p.file(args[0]))
+			p.mustRun("passport", "create", "--rotation", p.file(args[0]))
+			began := time.Now()
+			p.mustRun(args...)
+			if took := time.Since(began); took > 100*time.Millisecond {
+				t.Errorf("%s took %v of virtual time, want no wait for another passport's write", args[0], took)
+			}
+		}
+
+		p.mustRun("passport", "update", "--key", p.file("owner"), "--grant-key", p.file("grant"), id)
+		p.expectStdoutContains("grant-1", "resolve", "-o", "json", "--trust", trust, id)
+	})
+}
