@@ -279,26 +279,18 @@ const pageBytes = proof.MaxBundle / 4
 
 // history adds one page of the entries of a record that has count leaves, skipping the first from leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
-	// A passport has one leaf per operation, so the cursor can jump to from. An organisation also has a leaf for each
-	// change of its standing (its accreditation status), so its history is read from the start.
-	var w historyCursor
-	if rec.lineage.Kind == registry.Passport {
-		w.operations = from
+	w, err := p.seek(rec, from)
+	if err != nil {
+		return err
 	}
 
 	p.bundle.Record.From = from
 	for w.leaves() < count && !p.pageEnds() {
-		before := w.leaves()
 		e, err := w.next(p, rec)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case before >= from:
-			p.add(e)
-		case w.leaves() > from:
-			return registry.Errorf(registry.Conflict, "the parameter 'from' is %d, "+
-				"which splits the two log entries of one operation: use the entry count of an earlier proof bundle", from)
 		}
+		p.add(e)
 	}
 	return nil
 }
@@ -314,53 +306,6 @@ func (p *prover) pageEnds() bool {
 func (p *prover) add(e proof.Entry) {
 	p.bundle.Record.Entries = append(p.bundle.Record.Entries, e)
 	p.bytes += len(e.JWS)
-}
-
-// historyCursor iterates over the entries of a record in journal order. It counts the leaves that it has passed.
-type historyCursor struct{ operations, standings uint64 }
-
-func (w *historyCursor) leaves() uint64 { return w.operations + w.standings }
-
-// next returns the next operation or status statement, whichever comes first in the journal. One must exist.
-func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) {
-	var op *operationRow
-	if w.operations <= rec.lineage.Seq {
-		op, err = operationAt(p, rec, w.operations)
-		if err != nil {
-			return e, err
-		}
-	}
-
-	if rec.Standing != nil {
-		var status statementRow
-		found, err := p.view(rec.ref.status(w.standings), func(v []byte) error { return decodeRow(v, &status) })
-		if err != nil {
-			return e, err
-		}
-		if found && (op == nil || status.Position < op.Position) {
-			w.standings++
-			return p.entry(status.Position, status.Message.message().Compact())
-		}
-	}
-
-	if op == nil {
-		return e, errors.New("the database is inconsistent: its Merkle map counts more log entries for a record than are stored")
-	}
-	thisOperation := objectRef{ref: rec.ref, seq: w.operations}
-	w.operations++
-
-	e, err = p.entry(op.Position, op.Message.message().Compact())
-	if err != nil || rec.Standing == nil {
-		return e, err
-	}
-
-	// An operation that changed the organisation's standing has a second journal entry.
-	second, err := p.journal(op.Position + 1) // at least the seal follows
-	if err == nil && second.object != nil && *second.object == thisOperation {
-		w.standings++
-		e.Standing = (*proof.Bytes32)(second.entry.Salt)
-	}
-	return e, err
 }
 
 // strands adds the strands of the record version seq, and their providers. It includes the public strands and the

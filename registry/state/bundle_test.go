@@ -372,6 +372,54 @@ func TestLongHistoriesHavePages(t *testing.T) {
 	}
 }
 
+// A page of an organisation's history is the same from whichever end the cursor comes, and a late page reads only late entries.
+func TestOrganisationBundleFromEachEntry(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	vault := fx.createProvider("Vault")
+	change := func(name string) {
+		fx.now += hourMillis
+		vault.name = name
+		fx.mustUpdate(&vault.person, firstKey, vault.orgRecord())
+	}
+	for i := range 3 {
+		accredited := vault.name
+		change(accredited)
+		change("Pending")
+		change(accredited)
+		change("Vault " + strconv.Itoa(i))
+		fx.mustSucceed(fx.submitStatus(vault.id, vault.head, registry.OrgActive, 1))
+	}
+	fx.publish()
+	change("Not sealed") // the stored history is longer than the proved one
+
+	whole, err := fx.bundle(vault.id, proof.Query{})
+	must(t, err)
+	all := whole.Record.Entries
+	var from uint64
+	for i, e := range all {
+		steps := 0
+		b, err := fx.store.Log().Bundle(t.Context(), vault.id, proof.Query{From: from, PolicyFrom: 1}, func() error {
+			steps++
+			return nil
+		})
+		must(t, err)
+		if !reflect.DeepEqual(b.Record.Entries, all[i:]) {
+			t.Errorf("from %d: got %d entries, want the last %d", from, len(b.Record.Entries), len(all)-i)
+		}
+		if i == len(all)-1 && steps > 3 {
+			t.Errorf("the last entry took %d steps, want at most 3", steps)
+		}
+
+		from++
+		if e.Standing != nil {
+			_, err := fx.bundle(vault.id, proof.Query{From: from})
+			fx.wantRefused(registry.Conflict, err)
+			from++
+		}
+	}
+}
+
 // Whatever a holder names as provider, the passport can be proved. Granted strands are never in a bundle.
 func TestStrandsInBundles(t *testing.T) {
 	t.Parallel()

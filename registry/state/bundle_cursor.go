@@ -1,0 +1,123 @@
+package state
+
+import (
+	"errors"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// historyCursor iterates over the entries of a record in journal order. It counts the leaves that it has passed.
+type historyCursor struct{ operations, standings uint64 }
+
+func (w *historyCursor) leaves() uint64 { return w.operations + w.standings }
+
+// seek returns the cursor after the first from leaves of a record.
+//
+// A passport has one leaf per operation, so its cursor can jump. An organisation also has a leaf for each change of its
+// standing (its accreditation status), so its cursor walks from the nearer end. A client that remembers the history starts near
+// the newest entry.
+func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
+	if rec.lineage.Kind == registry.Passport {
+		return historyCursor{operations: from}, nil
+	}
+
+	end := historyCursor{rec.lineage.Seq + 1, rec.Standing.Count}
+	if from > end.leaves()/2 {
+		w = end
+		for err == nil && w.leaves() > from {
+			err = w.back(p, rec)
+		}
+	} else {
+		for err == nil && w.leaves() < from {
+			_, err = w.next(p, rec)
+		}
+	}
+
+	if err == nil && w.leaves() != from {
+		err = registry.Errorf(registry.Conflict, "the parameter 'from' is %d, "+
+			"which splits the two log entries of one operation: use the entry count of an earlier proof bundle", from)
+	}
+	return w, err
+}
+
+// next returns the next operation or status statement, whichever comes first in the journal. One must exist.
+func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) {
+	var op *operationRow
+	if w.operations <= rec.lineage.Seq {
+		op, err = operationAt(p, rec, w.operations)
+		if err != nil {
+			return e, err
+		}
+	}
+
+	if rec.Standing != nil {
+		var status statementRow
+		found, err := p.view(rec.ref.status(w.standings), func(v []byte) error { return decodeRow(v, &status) })
+		if err != nil {
+			return e, err
+		}
+		if found && (op == nil || status.Position < op.Position) {
+			w.standings++
+			return p.entry(status.Position, status.Message.message().Compact())
+		}
+	}
+
+	if op == nil {
+		return e, errors.New("the database is inconsistent: its Merkle map counts more log entries for a record than are stored")
+	}
+	seq := w.operations
+	w.operations++
+
+	e, err = p.entry(op.Position, op.Message.message().Compact())
+	if err != nil || rec.Standing == nil {
+		return e, err
+	}
+	e.Standing, err = p.secondLeaf(rec, seq, op)
+	if e.Standing != nil {
+		w.standings++
+	}
+	return e, err
+}
+
+// back moves the cursor of an organisation back by one entry, which must exist.
+func (w *historyCursor) back(p *prover, rec *record) error {
+	op, err := operationAt(p, rec, w.operations-1)
+	if err != nil {
+		return err
+	}
+
+	var status statementRow
+	found, err := p.view(rec.ref.status(w.standings-1), func(v []byte) error { return decodeRow(v, &status) })
+	if err != nil {
+		return err
+	}
+	if found && status.Position > op.Position {
+		w.standings--
+		return p.step()
+	}
+
+	w.operations--
+	salt, err := p.secondLeaf(rec, w.operations, op)
+	if err != nil {
+		return err
+	}
+	if salt != nil {
+		w.standings--
+	}
+	return p.step()
+}
+
+// secondLeaf returns the salt of the second journal entry that an operation has if it changed its organisation's standing.
+// Otherwise it returns nil.
+func (p *prover) secondLeaf(rec *record, seq uint64, op *operationRow) (salt *proof.Bytes32, err error) {
+	var second journalRow // stays empty if the operation is the last entry of the journal
+	_, err = p.view(journalKey(op.Position+1), func(v []byte) (err error) {
+		second, err = decodeJournal(op.Position+1, v)
+		return err
+	})
+	if err == nil && second.object != nil && *second.object == (objectRef{ref: rec.ref, seq: seq}) {
+		salt = (*proof.Bytes32)(second.entry.Salt)
+	}
+	return salt, err
+}
