@@ -10,7 +10,9 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -302,6 +304,23 @@ func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
 		err := w.Propose(t.Context(), w.leadership.Leading(), state.TickProposal())
 		if !errors.Is(err, errOutcomeUnknown) || !strings.Contains(err.Error(), peertext.ShuttingDown) {
 			t.Errorf("got %v, want an unknown outcome because of the shutdown", err)
+		}
+	})
+}
+
+// Another leader may have changed the state in between, so the submitter must validate the command again.
+func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		current := n.writes.leadership.Leading()
+		earlier := &lifecycle.LeaderTerm{Term: current.Term - 1}
+
+		for term, want := range map[*lifecycle.LeaderTerm]error{current: nil, earlier: calls.ErrNoLeader} {
+			result := make(chan outcome, 1)
+			n.writes.proposer.queue <- proposal{command: state.TickProposal().Command(), term: term, outcome: result}
+			if got := (<-result).err; !errors.Is(got, want) {
+				t.Errorf("validated in term %d, and proposed in %d: got %v, want %v", term.Term, current.Term, got, want)
+			}
 		}
 	})
 }
