@@ -2,6 +2,7 @@ package registry
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -318,10 +319,8 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 // there is nothing to undo (DESIGN 6, rule 6). At exactly this millisecond undoing is still possible. The
 // time may be past: callers compare it with their clock, and do not show a past one.
 func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
-	for i, s := range slices.Backward(l.Stack) {
-		if l.outranked(i) {
-			return s.Time.Add(window), true
-		}
+	for s := range l.outranked() {
+		return s.Time.Add(window), true
 	}
 	return 0, false
 }
@@ -329,20 +328,41 @@ func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 // Undoable returns the operations that some key can still undo at now, oldest first. Whoever undoes one may
 // bring back the record at its Base (DESIGN 6).
 func (l *Lineage) Undoable(now Millis, window time.Duration) (some []Standing) {
-	for i, s := range l.Stack {
-		if now <= s.Time.Add(window) && l.outranked(i) {
-			some = append(some, s)
+	for s := range l.outranked() {
+		if now <= s.Time.Add(window) {
+			some = append(some, *s)
 		}
 	}
+	slices.Reverse(some)
 	return some
 }
 
-// outranked reports whether some key could undo operation i of the stack, apart from the time. To undo it,
-// the key must also undo all operations above it. That is impossible once the first key of its base has
-// signed one of them.
-func (l *Lineage) outranked(i int) bool {
-	s := l.Stack[i]
-	return !s.Strong && !slices.ContainsFunc(l.Stack[i:], func(above Standing) bool { return above.Signer == s.First })
+// OldestUndoable returns the first operation of Undoable, without building the list. ok is false if there is none.
+func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Standing, ok bool) {
+	for s := range l.outranked() {
+		if now <= s.Time.Add(window) {
+			oldest = *s
+			ok = true
+		}
+	}
+	return oldest, ok
+}
+
+// outranked yields the operations of the stack that some key could undo, apart from the time, newest first. To undo one,
+// the key must also undo all operations above it. That is impossible once the first key of its base has signed one of them.
+func (l *Lineage) outranked() iter.Seq[*Standing] {
+	return func(yield func(*Standing) bool) {
+		var signers []jws.Multikey // of this operation and those above it
+		for i := len(l.Stack) - 1; i >= 0; i-- {
+			s := &l.Stack[i]
+			if !slices.Contains(signers, s.Signer) {
+				signers = append(signers, s.Signer)
+			}
+			if !s.Strong && !slices.Contains(signers, s.First) && !yield(s) {
+				return
+			}
+		}
+	}
 }
 
 // checkAgainstState makes the checks that need more than the operation itself. The kind never changes.

@@ -28,6 +28,10 @@ type Replay struct {
 	accreditation Accreditation
 	acceptances   map[Digest]*AcceptanceState
 	keyring       *atomic.Pointer[Keyring] // of an organisation, made at the first use; each operation begins another
+	latestIat     int64
+
+	compacted      uint64 // how many operations Compact has shrunk
+	compactedBytes int    // their size
 }
 
 // Accepted is an accepted operation. Undone means that a recover took it off the stack.
@@ -169,6 +173,7 @@ func (r *Replay) append(v Verified) Outcome {
 	}
 	r.operations = append(r.operations, Accepted{Operation: op, Time: next.Updated})
 	r.known[op.Name] = o
+	r.latestIat = max(r.latestIat, op.Iat)
 	if next.Kind == Organisation {
 		r.keyring = new(atomic.Pointer[Keyring])
 	}
@@ -231,6 +236,12 @@ func (r *Replay) InForce() *Record {
 // Operations returns all accepted operations in order, undone ones too. The one at index i has seq i. The
 // list is empty if the record was erased.
 func (r *Replay) Operations() []Accepted { return slices.Clone(r.operations) }
+
+// Operation returns the accepted operation with this seq, which must exist. Unlike Operations, it copies no list.
+func (r *Replay) Operation(seq uint64) Accepted { return r.operations[seq] }
+
+// LatestIat returns the latest signing time of all operations. That need not be the head's, since the signers' clocks may differ.
+func (r *Replay) LatestIat() int64 { return r.latestIat }
 
 // Held returns the disclosures that a registry keeps after the last operation, by ascending digest. They
 // belong to the record in force, or to a record that a recover could bring back.

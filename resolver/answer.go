@@ -227,13 +227,6 @@ func fetchedOf(raw []byte) time.Time {
 	return time.UnixMilli(int64(fetched))
 }
 
-// goodFor returns the period in which the answer may be used. It starts at the fetch. It ends after ttl, or earlier if the
-// answer's seal (the registry's signed timestamp) becomes older than maxAge.
-func (a *answer) goodFor(ttl, maxAge time.Duration) period {
-	sealExpires := (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time() // + 1 ms, since a period excludes its end
-	return period{a.fetched, a.fetched.Add(min(ttl, sealExpires.Sub(a.fetched)))}
-}
-
 // withZoneStatus sets Proof.ZoneStale from the current root zone, and returns a.
 func (a *answer) withZoneStatus(home Registry) *answer {
 	a.Proof.ZoneStale = home.zoneStale()

@@ -1,23 +1,20 @@
 package resolver
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/internal/flight"
-	"github.com/dcann/dcann/resolver/internal/follow"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// This file caches verified answers, and decides when a cached answer may be used:
+// This file caches verified answers. Package freshness decides when a cached answer may be used:
 //
 // Normally an answer is used until its TTL ends. While its country is unreachable, it is used for longer, as a "fallback" that
 // is marked as stale. In both cases it must agree with the stored counts. A count is the highest number of log entries that
@@ -153,59 +150,6 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 	return nil, failure
 }
 
-// absenceLife is the TTL of a proof that a record does not exist. It is short because a slightly lagging node also
-// proves the absence of a newly created passport, whose holder is waiting.
-const absenceLife = 2 * time.Second
-
-// recent returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
-func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl time.Duration, search bool) *answer {
-	a, log := s.answer(id, home.Signers)
-	if a == nil || a.outdated() {
-		return nil
-	}
-	sameTrustAndLog := bytes.Equal(a.fingerprint, fingerprintOf(id, home.Signers)) && log.Origin == a.Proof.Origin
-	if !sameTrustAndLog || c.fetcher.countries.compareZones(s.country, home.Zone) != nil {
-		return nil
-	}
-
-	// An absence gets a short TTL. The exception is a search, which asks all countries for one passport: it finds an absence
-	// in nearly every country, and its requests are rate-limited.
-	if a.Status == "" && search {
-		ttl = min(ttl, DefaultRefresh)
-	} else if a.Status == "" {
-		ttl = min(ttl, absenceLife)
-	}
-
-	// If the resolver follows this country's log, new log entries can invalidate the answer early, and their absence
-	// extends its TTL.
-	news := c.fetcher.newsOf(a, s.stamp)
-	if news.state != nil && !news.state.doubt && news.state.home.basis() == home.basis() {
-		c.extend(a, news)
-	}
-	good := a.goodFor(ttl, c.options.MaxAge)
-	if !good.has(c.options.Now()) {
-		return nil
-	}
-
-	recordChanged, providerChanged := s.changesOf(a, news)
-	if recordChanged || providerChanged && a.Extensible == nil {
-		return nil
-	}
-	a.rejoin = providerChanged
-
-	s.stamp.addDependency(good, s.country, home)
-	return a
-}
-
-// changesOf reports whether the record (including its strands) or a provider has changed since the answer was fetched.
-// It checks the stored counts and the followed log. An unreadable count is treated as a change to the record.
-func (s countryStore) changesOf(a *answer, n news) (record, provider bool) {
-	own, all, err := a.sumCounts(s.entries)
-	counted := all != a.counts
-	record = err != nil || counted && own != a.Own || n.own == follow.Changed
-	return record, counted || n.providers == follow.Changed
-}
-
 // hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time, unless the country
 // is followed.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
@@ -226,89 +170,19 @@ func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < ttl
 }
 
-// staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage.
-//
-// Routine events do not invalidate a fallback: a new root zone that keeps the answer's keys, a restore of the registry from a
-// backup, or a change to a provider's record. In the last case the answer is returned without the endpoints of providers in
-// this country, since these may have changed.
-func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registry) *answer {
-	defer s.lock(id).Unlock()
-
-	a, log := s.answer(id, home.Signers)
-	if a == nil {
-		return nil
-	}
-	news := c.fetcher.newsOf(a, nil)
-	c.extend(a, news) // so that its age counts from the last poll
-	if !c.usableAsFallback(a, log, home) {
-		return nil
-	}
-
-	recordChanged, providerChanged := s.changesOf(a, news)
-	if (recordChanged || providerChanged) && a.Due != nil { // a process may have crashed between writing the answer and its counts
-		s.completeCounts(a)
-		recordChanged, providerChanged = s.changesOf(a, news)
-	}
-	if recordChanged {
-		return nil
-	}
-
-	a.rejoin = providerChanged && a.Extensible != nil && log.Origin == a.Proof.Origin
-	for i := range a.Strands {
-		if providerChanged && a.Strands[i].Provider.Country() == s.country {
-			withhold(&a.Strands[i], registry.CountryUnreachable)
-		}
-	}
-	a.Proof.Stale = true
-	return a
-}
-
-// usableAsFallback performs all of staleFallback's checks except the comparison of counts. a may be nil.
-func (c *answerCache) usableAsFallback(a *answer, log currentLog, home Registry) bool {
-	if a == nil || !c.withinMaxStale(a) || !a.stillTrusted(home) {
-		return false
-	}
-	currentOrPreviousLog := log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin
-	return currentOrPreviousLog && !errors.Is(c.fetcher.countries.compareZones(a.country, home.Zone), Unverifiable)
-}
-
-// withinMaxStale reports whether an answer is recent enough to serve as a fallback. For a suspended or revoked
-// organisation, the limit is MaxAge instead of MaxStale. A proof of absence is never a fallback, because it is returned
-// as an error, which cannot be marked as stale.
-func (c *answerCache) withinMaxStale(a *answer) bool {
-	age := c.options.MaxStale
-	standing := cmp.Or(a.Organisation, new(wire.Standing)).Status
-	if standing == registry.OrgSuspended || standing == registry.OrgRevoked {
-		age = c.options.MaxAge
-	}
-	return a.Status != "" && a.goodFor(age, age).has(c.options.Now())
-}
-
-// stillTrusted reports whether a stored answer was verified with the current trust file, or with keys that the current
-// root zone still lists.
-func (a *answer) stillTrusted(home Registry) bool {
-	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers)) {
-		return true
-	}
-	trusted := trustedKeyHashes(home.Signers, a.Proof.Origin)
-	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
-
-	// If the user's trust file overrides the zone (demanded), the fingerprint must match exactly.
-	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
-}
-
 // distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
 func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
 	c.fetcher.useNextNode(c.fetcher.runner.Context(), c.trust, country)
 }
 
-// forget evicts the answers about a record, for the given countries and for all that this process has contacted.
+// forget evicts the history of a record, and its answers for the given countries and for all that this process has contacted.
 func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err error) {
 	f := c.store.generations.of(id)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.number++
+	c.fetcher.historyCache.drop(merkle.RecordKey(string(id)))
 
 	for country, state := range c.fetcher.countries.all() {
 		countries = append(countries, country)
@@ -322,7 +196,7 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 
 // answer returns the cached answer, and the current log of its country. It returns nil if there is no answer, or if there is
 // evidence of a fork against the answer's log or the current log.
-func (s countryStore) answer(id registry.ID, signers *proof.Trust) (a *answer, log currentLog) {
+func (s countryStore) answer(id registry.ID, signers *proof.Trust) (a *answer, log rollback.CurrentLog) {
 	raw := s.rawAnswer(id)
 	if raw == nil {
 		return nil, log

@@ -60,6 +60,7 @@ func (c *answerCache) fetchName(country registry.Country, id registry.ID, home R
 // fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	began generation) (*answer, error) {
+	q.began = began
 	fetch := c.fetcher.fetch
 	if q.Linearizable {
 		fetch = c.fetcher.fetchLinearizable
@@ -110,7 +111,7 @@ func (c *answerCache) answerSaver(id registry.ID, home Registry, began generatio
 				if !asked && stored == nil {
 					return
 				}
-				if c.usableAsFallback(stored, log, home) && stored.sameOwn(a) {
+				if stored != nil && c.servesInOutage(c.factsOf(stored, log, home)) && stored.sameOwn(a) {
 					return
 				}
 			}

@@ -121,6 +121,7 @@ func (c *answerCache) startFollowers() {
 	followers := map[registry.Country]*follower{}
 	for _, country := range c.options.Follow {
 		followers[country] = newFollower(c.fetcher, c.trust, country, func(subject merkle.Key) {
+			c.fetcher.historyCache.drop(subject)
 			_ = c.store.forCountry(country, nil).dropAnswerAt(SubjectKey(country, subject)) // if this fails, it still expires
 		})
 	}

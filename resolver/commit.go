@@ -97,6 +97,8 @@ func (l *lookup) commit(a *answer, asked bool) error {
 	// answer is still cached, but as partial: it then serves only during an outage.
 	a.partial = a.partial || all != a.counts
 	if own == a.Own && !a.past {
+		l.cachePassport(a.ID)
+
 		// End the backoff before caching the answer. A caller that reads the answer may query again at once, as a gate
 		// does after a restore.
 		if !a.partial {

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file checks that a log is append-only. It compares each checkpoint (the signed size and root hash of the log) with the
@@ -82,7 +83,7 @@ func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known lar
 // knownSize returns the size of the stored checkpoint of the country's current log, or 0. It is only a hint for a node, so it
 // ignores errors: advance reports them.
 func (s countryStore) knownSize() int64 {
-	var log currentLog
+	var log rollback.CurrentLog
 	var known largestCheckpoint
 	_, _ = s.read(Logs, keyOf(string(s.country)), &log)
 	_, _ = s.read(Logs, keyOf(log.Origin), &known)
@@ -195,29 +196,23 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 
 func isLie(err error) bool { return err != nil && classify(err).Lie != nil }
 
-// currentLog is the stored form of a country's newest log.
-type currentLog struct {
-	Origin    string `json:"origin"`
-	Epoch     uint64 `json:"epoch"`
-	Restarted string `json:"restarted,omitzero"` // origin of the previous log
-}
-
 // setCurrentLog records c's log as the current log of its country, and returns the origin of the previous log. It refuses a
 // log that has been replaced, since a registry could otherwise continue both logs.
 func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
 	country, _ := proof.SplitOrigin(c.Origin)
 	for {
-		var p currentLog
+		var p rollback.CurrentLog
 		before, err := s.read(Logs, keyOf(string(country)), &p)
-		next := currentLog{c.Origin, c.Epoch, p.Restarted}
-		switch {
-		case err != nil || p == next:
-			return p.Restarted, err
-		case p.Origin == c.Origin: // the stored epoch came from a key that is no longer trusted
-		case p.Epoch > c.Epoch && signers.Names(p.Origin):
+		if err != nil {
+			return "", err
+		}
+
+		next, ok := p.Next(c, signers.Names(p.Origin))
+		if !ok {
 			return "", errorf(Stale, "the answer is from the log %s, which has ended: %s has replaced it", c.Origin, p.Origin)
-		case p.Epoch != c.Epoch:
-			next.Restarted = p.Origin
+		}
+		if next == p {
+			return p.Restarted, nil
 		}
 
 		if _, err := s.compareAndSwap(ctx, Logs, keyOf(string(country)), before, next); err != nil {

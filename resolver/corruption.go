@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file detects corrupt values in a Cache. Apart from answers, the resolver never deletes or overwrites a corrupt value.
@@ -67,18 +68,18 @@ func (d Dir) Check() error {
 	return d.each(Logs, s.checkLog)
 }
 
-// checkLog validates a value in Logs, which has one of three types. For a currentLog, it also validates the country's
+// checkLog validates a value in Logs, which has one of three types. For a rollback.CurrentLog, it also validates the country's
 // counts of zone and policy.
 func (s countryStore) checkLog(k Key) error {
 	var value struct {
 		largestCheckpoint
-		currentLog
+		rollback.CurrentLog
 		removals
 	}
 	if _, err := s.read(Logs, k, &value); err != nil {
 		return err
 	}
-	if value.Origin == "" { // not a currentLog; of the other two types, only removals has a format version
+	if value.Origin == "" { // not a rollback.CurrentLog; of the other two types, only removals has a format version
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}
 

@@ -24,7 +24,8 @@
 //   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log
 //     was seen, the old one is refused, and results say Restarted.
 //
-// All of this is in a [Cache]. With [Dir] it survives restarts, and several processes can share it.
+// All of this is in a [Cache]. With [Dir] it survives restarts, and several processes can share it. Verified histories stay in
+// memory, in at most 144 MiB, so that a lookup fetches only the new entries of a long one.
 //
 // # Freshness
 //

@@ -32,7 +32,7 @@ type fetcher struct {
 	runner       *flight.Runner
 	countries    *countries
 	followers    map[registry.Country]*follower // not changed after New
-	historyCache historyCache
+	historyCache *historyCache
 }
 
 func (f *fetcher) transportOf(country registry.Country) *transport.Country {
@@ -45,7 +45,7 @@ func (f *fetcher) newLookup(country registry.Country, home Registry, url string)
 	return &lookup{
 		country: country, url: url, link: r, waits: home.waits,
 		signers: home.Signers, zone: home.Zone, trustsFile: home.Zone == nil || home.demanded, followed: f.followers[country] != nil,
-		options: &f.options, store: f.store, historyCache: &f.historyCache, proved: r.state.proved,
+		options: &f.options, store: f.store, historyCache: f.historyCache, proved: r.state.proved,
 		cache: f.store.forCountry(country, nil),
 		due:   map[merkle.Key]rollback.Count{}, counts: map[merkle.Key]readCount{},
 	}
@@ -74,6 +74,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 
 	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
 		l.keep = keep
+		l.began = q.began
 		if prefetch := ahead.Swap(nil); prefetch != nil {
 			l.ahead = *prefetch
 		} else {
@@ -175,6 +176,8 @@ type nodeResult struct {
 	lost   bool   // the pages lack a change that a restore of the registry lost
 	proof  Proof
 	zone   registry.ZoneVersion
+
+	history *proof.Subject
 
 	checkpoint proof.Checkpoint
 	leaves     follow.Range

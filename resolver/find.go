@@ -78,6 +78,8 @@ type Query struct {
 
 	byHash bool // for privacy: query by hash, and send the identifier only if the country has the record
 
+	began generation // of the record, when its fetch began
+
 	refetching bool // the first fetch has returned a superseded answer
 	forBatch   bool // this lookup resolves a provider for a record in a Batch
 }
@@ -226,16 +228,6 @@ func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 	return mismatch{&Error{Kind: Moved, Result: &last.Result,
 		Detail: fmt.Sprintf("%s has left country %s for %s, and has not arrived: its holder has yet to bring it there",
 			last.ID, last.country, last.To)}}
-}
-
-// closingEpochs computes answer.ClosedIn from a verified history. It uses each country's last closing.
-func closingEpochs(h *proof.History) map[registry.Country]uint64 {
-	epochs := map[registry.Country]uint64{}
-	for _, closing := range h.Closings {
-		donor := (&proof.Bundle{Log: closing.Log}).Country()
-		epochs[donor] = closing.Seal.Epoch
-	}
-	return epochs
 }
 
 // closingTimes returns answer.ClosedAt. history is nil after a purge.

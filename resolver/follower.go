@@ -33,7 +33,7 @@ type follower struct {
 	fetcher *fetcher
 	trust   Trust
 	country registry.Country
-	erased  func(subject merkle.Key) // deletes a cached answer
+	erased  func(subject merkle.Key) // deletes a cached answer and history
 	slot    uint32                   // index in store.versions; incremented with each new state, to invalidate stamps
 
 	state  atomic.Pointer[followed]

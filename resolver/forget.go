@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Forget makes the next Resolve of id query the registry. It drops the record's cached answer, including a cached
+// Forget makes the next Resolve of id query the registry. It drops the record's history, its cached answer or
 // absence, and any cached failure. A fetch that began before the call is neither cached nor shared with later callers.
 //
 // Forget keeps the data that detects a rollback or fork of the log: proved entry counts, checkpoints and evidence. It

@@ -1,46 +1,89 @@
 package resolver
 
 import (
-	"sync"
+	"math"
 
+	"github.com/maypok86/otter/v2"
+
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// historyCache keeps in memory the verified log entries (histories) of countries' policies and of organisations. The proofs of
-// many passports need the same ones, so each is fetched once, and later requests ask only for new entries.
+// The limits of the historyCache.
+const (
+	sharedHistoryBytes   = 80 << 20
+	passportHistoryBytes = 64 << 20
+
+	// minCachedEntries is the length from which a passport's history is cached. A shorter one costs little more to fetch than the
+	// rest of its proof, and would only evict longer ones.
+	minCachedEntries = 4
+)
+
+// historyCache keeps verified histories in memory, so that later requests ask only for new entries. It is safe for concurrent
+// use.
 type historyCache struct {
-	mu       sync.RWMutex
-	subjects map[merkle.Key]cachedHistory
-	entries  uint64 // total over all histories
+	// The proofs of many passports need the same policies and organisations. They are kept apart, so that no passport evicts them.
+	shared    *otter.Cache[merkle.Key, cachedHistory]
+	passports *otter.Cache[merkle.Key, cachedHistory]
 }
 
+// cachedHistory is a history, and what it was verified under. The zero value means that there is none.
 type cachedHistory struct {
-	*proof.Subject              // its method From returns the number of entries
-	epoch          uint64       // restore epoch of the log that proved the history
-	signers        *proof.Trust // the keys that it was verified with
+	*proof.Subject // its method From returns the number of entries
+
+	country registry.Country
+	epoch   uint64 // restore epoch of the log that proved the history
+	signers *proof.Trust
 }
 
-// maxCachedEntries limits the historyCache. An entry takes about 4 KB.
-const maxCachedEntries = 20_000
-
-func (h *historyCache) get(k merkle.Key) cachedHistory {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return h.subjects[k]
-}
-
-// put adds or replaces a history. If the cache is over its limit, put empties it first.
-func (h *historyCache) put(s cachedHistory) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	h.entries -= h.subjects[s.Key].From()
-	if h.subjects == nil || h.entries > maxCachedEntries {
-		h.subjects = map[merkle.Key]cachedHistory{}
-		h.entries = 0
+func newHistoryCache(sharedBytes, passportBytes uint64) *historyCache {
+	bounded := func(bytes uint64) *otter.Cache[merkle.Key, cachedHistory] {
+		return otter.Must(&otter.Options[merkle.Key, cachedHistory]{
+			MaximumWeight: bytes,
+			Weigher:       func(_ merkle.Key, h cachedHistory) uint32 { return uint32(min(h.Size(), math.MaxInt32)) },
+			Executor:      func(evict func()) { evict() }, // so that no goroutine outlives the resolver
+		})
 	}
+	return &historyCache{bounded(sharedBytes), bounded(passportBytes)}
+}
 
-	h.subjects[s.Key] = s
-	h.entries += s.From()
+// get returns the history of a subject, if it was proved in this country and with these keys.
+func (c *historyCache) get(k merkle.Key, country registry.Country, signers *proof.Trust) cachedHistory {
+	h, ok := c.shared.GetIfPresent(k)
+	if !ok {
+		h, ok = c.passports.GetIfPresent(k)
+	}
+	if !ok || h.country != country || !sameSigners(h.signers, signers) {
+		return cachedHistory{}
+	}
+	return h
+}
+
+func sameSigners(a, b *proof.Trust) bool { return a.Sum() == b.Sum() && a.Zone() == b.Zone() }
+
+// putShared adds or replaces the history of a policy or an organisation.
+func (c *historyCache) putShared(h cachedHistory) { putHistory(c.shared, h) }
+
+// putPassport adds or replaces the history of a passport, unless it is short.
+func (c *historyCache) putPassport(h cachedHistory) {
+	if h.From() >= minCachedEntries {
+		h.Subject = h.Compact()
+		putHistory(c.passports, h)
+	}
+}
+
+func putHistory(cache *otter.Cache[merkle.Key, cachedHistory], h cachedHistory) {
+	if old, ok := cache.GetEntryQuietly(h.Key); !ok || old.Value != h {
+		cache.Set(h.Key, h)
+	}
+}
+
+// drop removes the history of a record.
+func (c *historyCache) drop(k merkle.Key) {
+	for _, cache := range []*otter.Cache[merkle.Key, cachedHistory]{c.shared, c.passports} {
+		if _, dropped := cache.Invalidate(k); dropped {
+			cache.CleanUp() // the cache's buffers still point to the history
+		}
+	}
 }

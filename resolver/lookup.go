@@ -1,12 +1,10 @@
 package resolver
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"time"
 
 	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
@@ -51,6 +49,9 @@ type lookup struct {
 
 	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log
 	epoch     uint64                        // restore epoch of that log
+	uncached  merkle.Key                    // a record whose cached history this lookup must not use
+	record    *proof.Subject                // the last record that was verified
+	began     generation                    // of the requested record; zero if its history must not be cached
 
 	lost map[merkle.Key]loss // strands and records that a restore has rolled back
 
@@ -174,7 +175,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 	if left := record.Left(); b != nil && (len(left) > 0 || found.Status == registry.Moved) {
 		found.Openings = map[registry.Country]merkle.Opening{l.country: record.Opening}
 		maps.Copy(found.Openings, left)
-		found.ClosedIn = closingEpochs(b.Record)
+		found.ClosedIn = record.ClosedIn()
 		found.ClosedAt = closingTimes(record.History())
 		found.Transfers = transfersOf(record.History())
 	}
@@ -210,67 +211,10 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 	return found
 }
 
-// prove fetches and verifies the bundle of a record, in the given version or ("") the latest.
-// It requests only the entries that the historyCache lacks.
-func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
-	record := merkle.RecordKey(string(id))
-	policy := merkle.PolicyKey(string(l.country))
-	if l.epoch == 0 {
-		l.epoch = l.historyCache.get(policy).epoch
-	}
-	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
-	if mayBeUndone(l.history(record), l.options.Now()) {
-		q.From = 0 // fetch all entries: the recovery window may have grown, and a node sends the policy only with entries
-	}
-
-	if b := l.takePrefetched(id, q); b != nil {
-		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
-			return b, a, err
-		}
-	}
-
-	b, _, err := l.node.Bundle(ctx, id, q, l.waits)
-	incremental := q.From+q.PolicyFrom > 0
-	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
-	if incremental && nodeLacksPrefix {
-		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, l.waits)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-
-	a, err := l.verifyAndCache(ctx, b)
-	return b, a, err
-}
-
-// mayBeUndone reports whether a higher-ranked key could still undo one of the record's operations, under the longest
-// recovery window that a policy can set. record may be nil.
-func mayBeUndone(record *proof.Subject, now time.Time) bool {
-	const longestWindow = 30 * 24 * time.Hour // the maximum that a policy may set
-	if record == nil || record.History() == nil {
-		return false
-	}
-	final, ok := record.History().Lineage().FinalAt(longestWindow)
-	return ok && final.Time().After(now)
-}
-
-// verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.
-func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
-	a, err := l.verify(ctx, b)
-	if err != nil && !isLost(err) { // cache a rolled-back provider too, or every customer's lookup would fetch it again
-		return nil, err
-	}
-	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
-		if s != nil && (s.Policy() != nil || isOrganisation(s)) {
-			l.historyCache.put(cachedHistory{s, l.epoch, l.signers})
-		}
-	}
-	return a, err
-}
-
 // wholeBundle fetches and verifies a self-contained bundle, and returns its pages.
 func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version registry.OpID) ([]byte, error) {
 	l.beginZoneCheck()
+	l.uncached = merkle.RecordKey(string(id)) // the bundle must prove itself
 	b, pages, err := l.node.Bundle(ctx, id, proof.Query{Version: version}, l.waits)
 	if err != nil {
 		return nil, err
@@ -290,97 +234,4 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	here := func(registry.ID) registry.Country { return l.country }
 	_, err = proof.VerifyAt(here, b, l.signers, nil, l.options.Now()) // it must also verify for a reader without any state
 	return pages, err
-}
-
-// history returns the cached complete history of a subject, or nil. It returns the same for the rest of the lookup, even if a
-// concurrent lookup extends the historyCache. The node was asked only for the entries after this history, so its answer must
-// be verified against exactly this one.
-func (l *lookup) history(k merkle.Key) *proof.Subject {
-	if _, seen := l.histories[k]; !seen {
-		l.histories[k] = nil
-		if h := l.historyCache.get(k); h.epoch == l.epoch && h.signers == l.signers {
-			l.histories[k] = h.Subject
-		}
-	}
-	return l.histories[k]
-}
-
-// verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
-// counts in l.due. If a restore has lost a change of the record, it returns the answer together with the error.
-func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
-	if err := l.awaitZoneCheck(ctx); err != nil {
-		return nil, err
-	}
-
-	claimed, err := b.Checkpoint()
-	if err != nil {
-		return nil, err
-	}
-	if country, _ := proof.SplitOrigin(claimed.Origin); country != l.country {
-		return nil, errorf(Unverifiable, "the proof is from the log %.80q, which is not a log of country %s",
-			claimed.Origin, l.country)
-	}
-
-	// Refuse a log that is known to have forked. Bundles that were prefetched together run the shared checks only once.
-	shared := l.sharedChecksOf(b)
-	_, err = shared.honest.run(l, func() (struct{}, error) {
-		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	// Histories from the log of another epoch cannot be continued.
-	claimed.Epoch = b.Seal.Epoch
-	if claimed.Epoch != l.epoch {
-		l.epoch = claimed.Epoch
-		clear(l.histories)
-	}
-
-	// Verify the proofs. The callback supplies what was proved earlier about each subject.
-	clear(l.counts) // another process may have written them
-	var cacheErr error
-	id := cmp.Or(b.Record, new(proof.History)).ID
-
-	now := l.options.Now()
-	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
-	a, err := shared.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
-		s, err := l.subject(k, claimed)
-		cacheErr = cmp.Or(cacheErr, err)
-		return s
-	}, now)
-	switch {
-	case cacheErr != nil:
-		return nil, cacheErr
-	case err != nil:
-		l.refused = b
-		cause := l.diagnose(ctx, b.Sealed(), err)
-		return nil, l.cache.saveEvidence(cause, l.signers)
-	}
-
-	// Check that the log extends the earlier checkpoints, that no count has fallen, and that no removed key was used.
-	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
-	if err != nil {
-		return nil, l.cache.saveEvidence(err, l.signers)
-	}
-	if err := l.collectCounts(id, a); err != nil {
-		return nil, err
-	}
-	if err := l.checkStatuses(ctx, b, a, shared); err != nil {
-		return nil, err
-	}
-
-	if age := now.Sub(a.Time); age > l.options.MaxAge {
-		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
-			age.Round(time.Second), l.options.MaxAge)
-	}
-
-	s := a.Record(id)
-	if s == nil {
-		return a, nil
-	}
-	if isOrganisation(s) {
-		l.histories[s.Key] = s
-	}
-	return a, lostError(id, l.lost[s.Key].needs)
 }

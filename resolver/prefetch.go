@@ -320,9 +320,7 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 	for i, id := range ids {
 		generations[i] = r.fetcher.store.generations.generation(id)
 	}
-	if policy := r.fetcher.historyCache.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
-		g.policyFrom = policy.From()
-	}
+	g.policyFrom = r.fetcher.historyCache.get(merkle.PolicyKey(string(country)), country, g.signers).From()
 
 	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.pace.Slow})
 	var texts [][]byte

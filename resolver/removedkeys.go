@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file keeps a restore from bringing back an accreditation key that a proved policy has removed (DESIGN 13).
@@ -23,17 +23,14 @@ import (
 // removals lists the accreditation keys that the longest proved history of a country's policy has removed. It is stored in
 // Logs, once there is such a key.
 type removals struct {
-	V        int         `json:"v"`
-	Policies uint64      `json:"policies"` // the length of that history
-	Keys     removedKeys `json:"keys"`
+	V        int                  `json:"v"`
+	Policies uint64               `json:"policies"` // the length of that history
+	Keys     rollback.RemovedKeys `json:"keys"`
 }
 
 const removalsFormat = 1
 
 func (r removals) checkFormat() error { return formatversion.Check("it", r.V, removalsFormat) }
-
-// removedKeys has the time of each key's removal.
-type removedKeys map[jws.Multikey]registry.Millis
 
 var errRemovedKey = registry.Errorf(registry.Unverifiable,
 	"the organisation's status is signed by an accreditation key that was removed by a policy. "+
@@ -57,38 +54,29 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 		before = held.Policy().Accreditation
 	}
 
-	removed, err := shared.removed.run(l, func() (removedKeys, error) { return l.cache.recordRemovals(ctx, policies, before) })
+	removed, err := shared.removed.run(l, func() (rollback.RemovedKeys, error) {
+		return l.cache.recordRemovals(ctx, policies, before)
+	})
 	if err != nil || len(removed) == 0 {
 		return err
 	}
 
 	for _, provider := range b.Providers {
-		if s := a.Record(provider.ID); removed.signedLastStatus(provider.Entries) {
+		if s := a.Record(provider.ID); removed.SignedLastStatus(provider.Entries) {
 			l.lost[s.Key] = loss{count: s.Opening.Count}
 		}
 	}
-	if b.Record != nil && removed.signedLastStatus(b.Record.Entries) {
+	if b.Record != nil && removed.SignedLastStatus(b.Record.Entries) {
 		return fmt.Errorf("%s: %w", b.Record.ID, errRemovedKey)
 	}
 	return nil
 }
 
-// signedLastStatus reports whether the last status in entries was signed by one of the keys, and logged after that key's
-// removal. Statuses from before the removal stay valid, as they did under the lost policy.
-func (r removedKeys) signedLastStatus(entries []proof.Entry) bool {
-	for _, e := range slices.Backward(entries) {
-		if status, err := registry.ReplayStatus([]byte(e.JWS)); err == nil {
-			since, removed := r[status.Signer]
-			return removed && e.Time >= since
-		}
-	}
-	return false
-}
-
 // recordRemovals stores the keys that a verified policy history removes. before lists the keys in force before h's first
 // entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals then returns
 // the keys that the longer history removed. Otherwise it returns nil.
-func (s countryStore) recordRemovals(ctx context.Context, h *proof.History, before []jws.Multikey) (removedKeys, error) {
+func (s countryStore) recordRemovals(ctx context.Context, h *proof.History,
+	before []jws.Multikey) (rollback.RemovedKeys, error) {
 	key := keyOf(string(s.country) + "\nremoved")
 	for {
 		var known removals
@@ -100,13 +88,13 @@ func (s countryStore) recordRemovals(ctx context.Context, h *proof.History, befo
 			return nil, err
 		}
 
-		next := removals{removalsFormat, h.From + uint64(len(h.Entries)), removedKeys{}}
+		next := removals{removalsFormat, h.From + uint64(len(h.Entries)), rollback.RemovedKeys{}}
 		if next.Policies < known.Policies {
 			return known.Keys, nil
 		}
 
 		maps.Copy(next.Keys, known.Keys)
-		if err := next.Keys.replay(before, h.Entries); err != nil {
+		if err := next.Keys.Replay(before, h.Entries); err != nil {
 			return nil, err
 		}
 
@@ -118,22 +106,4 @@ func (s countryStore) recordRemovals(ctx context.Context, h *proof.History, befo
 			return nil, err
 		}
 	}
-}
-
-// replay adds the keys that these policies remove, and deletes the keys that they list again. listed has the initial keys.
-func (r removedKeys) replay(listed []jws.Multikey, policies []proof.Entry) error {
-	for _, e := range policies {
-		p, err := registry.ParseSignedPolicy([]byte(e.JWS))
-		if err != nil {
-			return err
-		}
-		for _, k := range listed {
-			r[k] = e.Time
-		}
-		listed = p.Accreditation
-		for _, k := range listed {
-			delete(r, k)
-		}
-	}
-	return nil
 }

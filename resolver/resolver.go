@@ -114,7 +114,8 @@ func New(trust Trust, o Options) *Resolver {
 
 	s := newStore(o.Cache)
 	runner := flight.NewRunner()
-	f := &fetcher{options: o, store: s, runner: runner, countries: newCountries(runner, o.Now)}
+	f := &fetcher{options: o, store: s, runner: runner, countries: newCountries(runner, o.Now),
+		historyCache: newHistoryCache(sharedHistoryBytes, passportHistoryBytes)}
 	answers := newAnswerCache(trust, f)
 	answers.startFollowers()
 	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: answers}

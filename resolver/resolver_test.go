@@ -122,7 +122,7 @@ func TestCachedAnswerIsNotServedOnceInDoubt(t *testing.T) {
 	}
 }
 
-// After a provider has changed, the resolver asks once, and only for the entries that it lacks.
+// After a provider has changed, the resolver asks once, and not for the whole history.
 func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantEndpoint(endpoint)
@@ -142,8 +142,8 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 			f.wantEndpoint("https://new.example/s/8f3c/")
 		}
 
-		// The first lookup has cached three entries of the provider, and one policy.
-		const want = "from=3&policy_from=1"
+		// The first lookup has cached three entries of the provider, and one policy. The last entry is requested again.
+		const want = "from=2&policy_from=1"
 		if got := <-queries; got != want || len(queries) > 0 {
 			f.Errorf("requests for the provider: got %q and %d more, want only %q", got, len(queries), want)
 		}

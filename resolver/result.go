@@ -156,14 +156,14 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	}
 
 	// Choose the operation whose record is returned: the one in force, or the earlier one that was asked for.
-	all := history.Operations()
-	seq := int(lineage.RecordSeq)
-	if i := indexOf(all, version); i >= 0 && i < len(all)-1 {
-		r.Version = &Version{Op: version, Seq: uint64(i), Time: wire.Time(all[i].Time), Undone: all[i].Undone,
+	shown := history.Operation(lineage.RecordSeq)
+	if i := earlierIndex(history, version); i >= 0 {
+		all := history.Operations()
+		shown = all[i]
+		r.Version = &Version{Op: version, Seq: uint64(i), Time: wire.Time(shown.Time), Undone: shown.Undone,
 			Next: all[i+1].Operation.Name, NextTime: wire.Time(all[i+1].Time)}
-		seq = i
 		r.Status = registry.Active
-		if all[i].Operation.Record == nil {
+		if shown.Operation.Record == nil {
 			r.Status = registry.Deactivated
 		}
 	}
@@ -171,7 +171,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 		return r
 	}
 
-	r.Record = slices.Clone(all[seq].Operation.RecordJSON())
+	r.Record = slices.Clone(shown.Operation.RecordJSON())
 	for _, p := range strandsOf(a) {
 		s := p.Strand
 		r.Strands = append(r.Strands, wire.Strand{
@@ -193,6 +193,14 @@ func cloneUses(uses []registry.Purpose) []registry.Purpose {
 		}
 	}
 	return uses
+}
+
+// earlierIndex returns the seq of an operation before the head, or -1. version may be empty.
+func earlierIndex(history *registry.Replay, version registry.OpID) int {
+	if version == "" || version == history.Lineage().Head {
+		return -1
+	}
+	return indexOf(history.Operations(), version)
 }
 
 func indexOf(all []registry.Accepted, name registry.OpID) int {

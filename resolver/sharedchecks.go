@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // sharedChecks memoises the checks that do not depend on a record. A bundle (the proof of a record) begins with the log's
@@ -11,9 +12,9 @@ import (
 // and policy. They share one sharedChecks, so each check runs once for the group.
 type sharedChecks struct {
 	*proof.Verifier
-	honest    memo[struct{}]    // checks that there is no evidence of a fork
-	restarted memo[string]      // checks consistency with earlier checkpoints; yields the log that a restore replaced, if any
-	removed   memo[removedKeys] // yields the accreditation keys whose removal a restore has lost
+	honest    memo[struct{}]             // checks that there is no evidence of a fork
+	restarted memo[string]               // compares with earlier checkpoints; yields the log that a restore replaced, if any
+	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 
 func (p *provedState) newSharedChecks(b *proof.Bundle, signers *proof.Trust) *sharedChecks {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file compares a node's checkpoint with those that the log's witnesses have seen. That reveals a fork which is shown only
@@ -50,15 +51,10 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	}
 	work.Wait()
 
-	// Fail if a witness returned an error and no witness returned a checkpoint. There is one exception, because
-	// witnesses need not publish checkpoints. If some witness responded without an error and the trust file requires
-	// cosignatures, the cosignatures are enough.
 	needsCosignatures := !l.signers.IsQuorum(nil) // the empty set of witnesses is no quorum
-	cosignaturesSuffice := slices.Contains(errs, nil) && needsCosignatures
-	noCheckpoint := cmp.Or(seen...).Size == 0
-	if err := cmp.Or(errs...); err != nil && noCheckpoint && !cosignaturesSuffice {
+	if !rollback.WitnessesSuffice(seen, errs, needsCosignatures) {
 		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
-			"and no witness has one: %v", c.Origin, err)
+			"and no witness has one: %v", c.Origin, cmp.Or(errs...))
 	}
 
 	return l.compareWithWitnesses(ctx, c, all, seen)

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file compares the resolver's root zone with the version that a registry has recorded in its log. The root zone is the
@@ -131,10 +132,12 @@ func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 	if known == nil || ours == nil {
 		return nil
 	}
-	switch theirs := known.version; {
-	case theirs == ours.Version || ours.Version.After(theirs):
+
+	theirs := known.version
+	switch rollback.CompareZones(theirs, ours.Version) {
+	case rollback.ZoneKnown:
 		return nil
-	case theirs.Contradicts(ours.Version):
+	case rollback.ZoneSplit:
 		return errorf(Unverifiable, "the root zone is split into conflicting versions: country %s has logged %s, "+
 			"and this resolver has %s",
 			country, theirs.Text(), ours.Version.Text())

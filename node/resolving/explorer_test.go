@@ -46,3 +46,34 @@ func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
 	expectPage(t, explore(s, "record?id="+string(passport)),
 		"We can't reach the registry of XA", "It is recent.", "Operation 0", "!can't get a current proof")
 }
+
+func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
+	r := rogue.New()
+	for range 25 {
+		r.Update()
+	}
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Show(r.Seal())
+
+	var skew atomic.Int64
+	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.Key(), node.URL)
+	config := Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}
+	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
+	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
+	defer s.Close()
+	route := "record?id=" + string(r.Alice)
+	expectPage(t, explore(s, route), "Operation 25:", "Operation 6:", "!Operation 5:")
+
+	requests := node.Requests.Load()
+	expectPage(t, explore(s, route+"&before=6"), "Operation 5:", "strands changed", "Operation 0:", "!Operation 6:")
+	if got := node.Requests.Load() - requests; got != 0 {
+		t.Errorf("the second page caused %d requests, want none", got)
+	}
+
+	r.Deactivate()
+	r.Erase()
+	node.Show(r.Seal())
+	skew.Store(int64(2 * resolver.DefaultRefresh))
+	expectPage(t, explore(s, route), "erased", "!Operation ")
+}

@@ -232,14 +232,39 @@ func (b *Bundle) Next() (from uint64, ok bool) {
 }
 
 // leaves returns how many leaves the entries have.
-func (h *History) leaves() uint64 {
-	n := uint64(len(h.Entries))
-	for _, e := range h.Entries {
-		if e.Standing != nil {
-			n++
-		}
+func (h *History) leaves() (n uint64) {
+	for i := range h.Entries {
+		n += h.Entries[i].leaves()
 	}
 	return n
+}
+
+func (e *Entry) leaves() uint64 {
+	if e.Standing != nil {
+		return 2
+	}
+	return 1
+}
+
+// SkipTo removes the entries before the count from, which the asker has proved before. It changes nothing unless an entry ends
+// there. The entries need no check: Verify compares the asker's own with the map.
+func (h *History) SkipTo(from uint64) {
+	at := h.From
+	rest := h.Entries
+	for at < from && len(rest) > 0 {
+		at += rest[0].leaves()
+		rest = rest[1:]
+	}
+	if at != from || len(rest) == len(h.Entries) {
+		return
+	}
+
+	h.From = from
+	h.Entries = rest
+	if len(rest) == 0 { // the form of a history without news
+		h.From = 0
+		h.Closings = nil
+	}
 }
 
 // Bytes are written in base64url without padding.

@@ -26,6 +26,7 @@ type Closing struct {
 // closed is what a Closing proves.
 type closed struct {
 	country  registry.Country
+	epoch    uint64
 	root     Bytes32
 	policies policies
 	opening  merkle.Opening
@@ -57,7 +58,7 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 		return closed{}, err
 	}
 	opening, err := merkle.CheckSubject(c.Map, merkle.Hash(c.Seal.Root), merkle.RecordKey(string(id)))
-	return closed{country, c.Seal.Root, donor.policies, opening}, err
+	return closed{country, c.Seal.Epoch, c.Seal.Root, donor.policies, opening}, err
 }
 
 // stay returns the policies of the country in which the record is after the entries of s.
@@ -96,6 +97,9 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	case a.Seal != registry.DigestOf(v.closings[s.arrivals].root):
 		return wrong("the arrival names another seal than the proof of the closing has")
 	}
+
+	s.closedIn = s.ClosedIn() // a copy, since the asker's Subject shares the map
+	s.closedIn[s.country] = v.closings[s.arrivals].epoch
 
 	to := s.history.Lineage().LastMove().To
 	left := map[registry.Country]merkle.Opening{s.country: s.Opening}
@@ -141,6 +145,14 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 
 // Left returns what the maps of other countries have of a passport that lived there, as its history proves.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
+
+// ClosedIn returns, for each country from which a passport has arrived elsewhere, the epoch of the log that last closed it there.
+// The map is never nil, and belongs to the caller.
+func (s *Subject) ClosedIn() map[registry.Country]uint64 {
+	epochs := map[registry.Country]uint64{}
+	maps.Copy(epochs, s.closedIn)
+	return epochs
+}
 
 // in returns what s says of the log of one country. s can be nil.
 func (s *Subject) in(country registry.Country) *Subject {

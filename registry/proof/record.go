@@ -93,7 +93,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	case e.Standing != nil: // changeStanding judges that
 	case l.Status == registry.Moved:
 		return v.arrive(s, e)
-	case l.Leaving() && e.JWS == s.history.Operations()[l.Seq].Operation.Message().Compact():
+	case l.Leaving() && e.JWS == s.history.Operation(l.Seq).Operation.Message().Compact():
 		return v.close(s, e, under)
 	}
 
@@ -172,6 +172,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	}
 
 	s.standing = st.Status
+	s.statuses = append(s.statuses, Status{st.Status, st.Reason, e.Time, s.history.Lineage().Seq})
 	s.statusAt = s.Opening.Count + 1
 	s.standings++
 	return s.add(standingTypes[st.Status], s.standings-1, e, e.Salt)

@@ -13,20 +13,31 @@ type Subject struct {
 	Key     merkle.Key
 	Opening merkle.Opening // zero if no entry of the log is about the subject
 
-	origin    string             // of the log
-	last      registry.Millis    // time of the last entry
-	history   *registry.Replay   // of a record
-	standing  registry.OrgStatus // of an organisation, by its last leaf of that kind
-	standings uint64             // how many such leaves it has
-	statusAt  uint64             // see LastStatusAt
-	policies  policies           // of the policy
-	chains    []merkle.Hash      // after each replayed leaf but the last
+	origin     string             // of the log
+	last       registry.Millis    // time of the last entry
+	history    *registry.Replay   // of a record
+	standing   registry.OrgStatus // of an organisation, by its last leaf of that kind
+	standings  uint64             // how many such leaves it has
+	statusAt   uint64             // see LastStatusAt
+	statuses   []Status           // of an organisation
+	lastLeaves uint64             // how many leaves the last entry has
+	policies   policies           // of the policy
+	chains     []merkle.Hash      // after each replayed leaf but the last
 
 	country  registry.Country                    // whose log Opening is of; empty if the Subject was only remembered
 	left     map[registry.Country]merkle.Opening // see Left
+	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
 	older *Subject // the last one with a history, if this one has none
+}
+
+// Status is a statement of the registry's operator about an organisation.
+type Status struct {
+	Status registry.OrgStatus
+	Reason string
+	Time   registry.Millis // registry time
+	After  uint64          // seq of the last operation before it
 }
 
 // Remembered returns a Subject for a verifier that has kept only the opening of what it proved. origin is
@@ -49,6 +60,42 @@ func (s *Subject) From() (n uint64) {
 		n += o.Count
 	}
 	return n + s.Opening.Count
+}
+
+// BeforeLast is From without the last entry. A bundle from there on has at least one entry, and so it proves the policy in force.
+// Call History.SkipTo on it before you verify it. s can be nil.
+func (s *Subject) BeforeLast() uint64 {
+	s = s.full()
+	if s == nil {
+		return 0
+	}
+	return s.From() - s.lastLeaves
+}
+
+// Compact returns the subject of a passport with a history that takes less memory: see registry.Replay.Compact. Later bundles can
+// continue it, but must not name a version.
+func (s *Subject) Compact() *Subject {
+	if s.history == nil {
+		return s
+	}
+	history := s.history.Compact()
+	if history == s.history {
+		return s
+	}
+
+	c := *s
+	c.history = history
+	return &c
+}
+
+// Size estimates how many bytes of memory the subject takes.
+func (s *Subject) Size() int {
+	const subjectBytes, policyBytes, statusBytes = 2 << 10, 4 << 10, 1 << 10
+	size := subjectBytes + len(s.policies)*policyBytes + len(s.statuses)*statusBytes
+	if s.history != nil {
+		size += s.history.Size()
+	}
+	return size
 }
 
 // full returns s if it has a history. Otherwise it returns what was last proved with one, or nil.
@@ -103,6 +150,9 @@ func (s *Subject) Extends(o merkle.Opening) bool {
 
 // LastStatusAt returns how many entries an organisation had after its last status. It is 0 without a status or a history.
 func (s *Subject) LastStatusAt() uint64 { return s.statusAt }
+
+// Statuses returns the statuses of an organisation, oldest first. It is empty without a history.
+func (s *Subject) Statuses() []Status { return slices.Clone(s.statuses) }
 
 // Policy returns the policy in force, or nil if the subject is no policy.
 func (s *Subject) Policy() *registry.Policy {

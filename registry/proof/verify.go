@@ -270,6 +270,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 			return nil, because{wrong("%s, entry %d: %v", h.name(), s.From(), err), EntryError{e.Time}}
 		}
 		s.last = e.Time
+		s.lastLeaves = e.leaves()
 
 		sameLog := before != nil && before.origin == s.origin && s.country == v.log.country
 		if sameLog && before.contradicts(s.Opening) {
@@ -306,6 +307,7 @@ func compare(h *History, got, want merkle.Opening) error {
 func (s *Subject) clone() *Subject {
 	c := *s
 	c.chains = slices.Clip(s.chains)
+	c.statuses = slices.Clip(s.statuses)
 	if c.history != nil {
 		c.history = c.history.Clone()
 	}

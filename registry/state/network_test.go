@@ -27,6 +27,7 @@ type network struct {
 
 	serving  sync.Mutex
 	requests []string // country and path of each request of a resolver
+	entries  int      // of records, in the responses
 }
 
 // newNetwork founds the three countries, and marks the test as parallel.

@@ -71,6 +71,9 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	defer n.serving.Unlock()
 	n.requests = append(n.requests, r.URL.Host+r.URL.Path)
 	typ, body, err := fx.serve(r)
+	if _, record, ok := bytes.Cut(body, []byte(`"record":`)); ok {
+		n.entries += bytes.Count(record, []byte(`"jws":`))
+	}
 	switch n.failure(fx.country) {
 	case resolver.Unreachable:
 		return nil, io.EOF
@@ -105,12 +108,14 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 	name := path.Base(path.Dir(r.URL.Path))
 	q := r.URL.Query()
 	from, _ := strconv.ParseUint(q.Get(wire.ParamFrom), 10, 64)
+	policyFrom, _ := strconv.ParseUint(q.Get(wire.ParamPolicyFrom), 10, 64)
 
 	var b *proof.Bundle
 	if key, _ := hex.DecodeString(name); len(key) == 32 {
 		b, err = fx.store.Log().SubjectBundle(r.Context(), merkle.Key(key))
 	} else {
-		b, err = fx.bundle(registry.ID(name), proof.Query{From: from, Version: registry.OpID(q.Get(wire.ParamVersion))})
+		version := registry.OpID(q.Get(wire.ParamVersion))
+		b, err = fx.bundle(registry.ID(name), proof.Query{From: from, PolicyFrom: policyFrom, Version: version})
 	}
 	return wire.TypeJSON, b.JSON(), err
 }

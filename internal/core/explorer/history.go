@@ -36,10 +36,14 @@ type decision struct {
 var errOutdated = errors.New("the organisation has changed since its record was fetched")
 
 // historyOf returns the last operations of r whose numbers are below before, or the newest if that is no number.
-func (e visit) historyOf(ctx context.Context, r *resolver.Result, home registry.Country, before string) (*history, error) {
-	replay, entries, err := e.replay(ctx, r.ID, home)
+func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string) (*history, error) {
+	record, err := e.config.Resolver.History(ctx, r, resolver.Query{Miss: e.ask})
 	if err != nil {
 		return nil, err
+	}
+	replay := record.History()
+	if replay == nil {
+		return nil, errors.New("the record has just been erased")
 	}
 
 	var decisions map[uint64][]decision
@@ -47,12 +51,11 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, home registry.
 		if !sameVersion(r, replay) {
 			return nil, errOutdated
 		}
-		decisions = decisionsIn(entries)
+		decisions = decisionsOf(record)
 	}
 
 	// r may come from the cache. Later operations are left out, so that the page shows one version of the record.
-	all := replay.Operations()
-	end := min(r.Seq+1, uint64(len(all)))
+	end := min(r.Seq, replay.Lineage().Seq) + 1
 	h := new(history)
 	if n, err := strconv.ParseUint(before, 10, 64); err == nil && n > 0 && n < end {
 		end = n
@@ -60,10 +63,10 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, home registry.
 	}
 
 	h.Earlier = end - min(end, perPage)
-	for _, o := range slices.Backward(all[h.Earlier:end]) {
-		seq := o.Operation.Seq
-		h.Operations = append(h.Operations, operation{o, inventory.Public(replay, seq), decisions[seq]})
+	for seq := h.Earlier; seq < end; seq++ {
+		h.Operations = append(h.Operations, operation{replay.Operation(seq), inventory.Public(replay, seq), decisions[seq]})
 	}
+	slices.Reverse(h.Operations)
 	return h, nil
 }
 
@@ -78,53 +81,11 @@ func sameVersion(r *resolver.Result, replay *registry.Replay) bool {
 	return o == nil || o.Status == standing && o.Reason == last.Reason
 }
 
-// decisionsIn returns the decisions among an organisation's verified entries, by the seq of the operation that they follow.
-func decisionsIn(entries []proof.Entry) map[uint64][]decision {
+// decisionsOf returns the decisions about an organisation, newest first, by the seq of the operation that they follow.
+func decisionsOf(organisation *proof.Subject) map[uint64][]decision {
 	decisions := map[uint64][]decision{}
-	var operations uint64
-	for _, entry := range entries {
-		statement, err := registry.ReplayStatus([]byte(entry.JWS))
-		if err != nil { // every other entry of an organisation is an operation
-			operations++
-			continue
-		}
-
-		seq := operations - 1
-		decisions[seq] = append(decisions[seq], decision{decided(statement.Status, statement.Reason), entry.Time.Time()})
-	}
-
-	for _, list := range decisions {
-		slices.Reverse(list)
+	for _, s := range slices.Backward(organisation.Statuses()) {
+		decisions[s.After] = append(decisions[s.After], decision{decided(s.Status, s.Reason), s.Time.Time()})
 	}
 	return decisions
-}
-
-// replay fetches and verifies the history of a record that lives in the country home. It also returns the history's entries.
-func (e visit) replay(ctx context.Context, id registry.ID, home registry.Country) (*registry.Replay, []proof.Entry, error) {
-	raw, err := e.config.Resolver.Bundle(ctx, string(id), resolver.Query{Miss: e.ask})
-	if err != nil {
-		return nil, nil, err
-	}
-	bundle, err := proof.ParsePages(raw)
-	if err != nil {
-		return nil, nil, err
-	}
-	if bundle.Record == nil || bundle.Record.ID != id {
-		return nil, nil, errors.New("the bundle is about another record")
-	}
-
-	trusted, err := e.config.Trust.Registry(ctx, home)
-	if err != nil {
-		return nil, nil, err
-	}
-	answer, err := proof.Verify(bundle, trusted.Signers, nil, time.Now())
-	if err != nil {
-		return nil, nil, err
-	}
-
-	replay := answer.Record(id).History()
-	if replay == nil {
-		return nil, nil, errors.New("the record has just been erased")
-	}
-	return replay, bundle.Record.Entries, nil
 }

@@ -122,7 +122,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 
-		content.History, err = e.historyOf(historyCtx, r, home, before) // after an error, the page says that the history is missing
+		content.History, err = e.historyOf(historyCtx, r, before) // after an error, the page says that the history is missing
 		if errors.Is(err, errOutdated) && !fresh {
 			return e.lookUp(ctx, id, before, true)
 		}

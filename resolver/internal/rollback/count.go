@@ -1,7 +1,3 @@
-// Package rollback has the rules by which a resolver compares a new proof with what it has proved before: within one log, across a
-// restore of the registry, and across a passport's moves. They are pure functions. The resolver reads and stores their inputs.
-//
-// A subject is a key of the registry's Merkle map. A restore starts a new log with a higher epoch, and may lose the latest changes.
 package rollback
 
 import (

@@ -62,15 +62,12 @@ func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
 	// While an operation can be undone, the record in force may be a thief's. The owner is then the key that can undo it.
 	lineage := history.Lineage()
 	strongest := history.InForce().Rotation[0]
-	if open := lineage.Undoable(registry.MillisOf(c.Time), history.Window()); len(open) > 0 {
-		strongest = open[0].First
+	if oldest, ok := lineage.OldestUndoable(registry.MillisOf(c.Time), history.Window()); ok {
+		strongest = oldest.First
 	}
 
 	m.operation = operationMark{Name: digestOf(lineage.Head), Keys: keysOf(history.InForce()), Strongest: digestOf(strongest),
-		Leaving: lineage.Leaving() || lineage.Status == registry.Moved}
-	for _, o := range history.Operations() {
-		m.operation.Iat = max(m.operation.Iat, o.Operation.Iat)
-	}
+		Iat: history.LatestIat(), Leaving: lineage.Leaving() || lineage.Status == registry.Moved}
 	m.status = statusOf(history)
 	return m
 }

@@ -1,0 +1,243 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// One resolver remembers histories throughout. After each step of a random history, its answers must equal those of a new
+// resolver. That one inherits the stored counts of the earlier new ones, since only those reveal a restore or a fork. SEED
+// chooses the history.
+func TestRememberingResolverAnswersLikeNewOne(t *testing.T) {
+	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
+		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
+	h.remembering = resolver.New(h, resolver.Options{Now: h.clock})
+	defer h.remembering.Close()
+	h.provider = h.xa.createProvider("Vault")
+	h.holders = []*travelling{h.newHolder(), h.newHolder()}
+	h.check()
+
+	steps := slices.Repeat([]func(){h.update, h.undo, h.move, h.wait}, 3)
+	steps = append(steps, h.erase, h.restore, h.lengthenWindow, h.lengthenWindow)
+	h.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+	for _, step := range append(steps, h.forkLog) { // no answer of a forked log is accepted again
+		step()
+		h.check()
+	}
+
+	for _, kind := range []resolver.Kind{noError, resolver.Gone, resolver.Moved, resolver.Unverifiable} {
+		if h.outcomes[kind] == 0 {
+			t.Errorf("no lookup had the outcome %q", kind)
+		}
+	}
+	if h.entriesRemembering > h.entriesNew/2 {
+		t.Errorf("the remembering resolver fetched %d entries, and the new ones %d", h.entriesRemembering, h.entriesNew)
+	}
+}
+
+type rememberedHistory struct {
+	*network
+	random     *rand.Rand
+	provider   *org
+	holders    []*travelling // the passports that the steps choose from
+	ids        []registry.ID // all that are looked up
+	formerLogs string        // lines of the trust file
+
+	remembering                    *resolver.Resolver
+	counts                         resolver.Cache // of the new resolvers
+	outcomes                       map[resolver.Kind]int
+	entriesRemembering, entriesNew int
+}
+
+// travelling is a passport as in a wallet: its everyday key is not the strongest.
+type travelling struct {
+	*person
+	country int // index in network.all
+}
+
+func (h *rememberedHistory) clock() time.Time { return h.xa.now.Time() }
+
+func (h *rememberedHistory) home(p *travelling) *fixture { return h.all()[p.country] }
+
+func (h *rememberedHistory) anyHolder() *travelling { return h.holders[h.random.IntN(len(h.holders))] }
+
+func (h *rememberedHistory) newHolder() *travelling {
+	p := &travelling{person: h.xa.createPassport()}
+	for range 5 {
+		h.change(p)
+	}
+	h.ids = append(h.ids, p.id)
+	return p
+}
+
+// change gives a passport another key and another strand.
+func (h *rememberedHistory) change(p *travelling) {
+	p.grantKey = testkit.Key()
+	strand := h.xa.newStrand("s"+strconv.FormatUint(p.seq, 10), h.provider.id)
+	h.home(p).mustUpdate(p.person, secondKey, p.record(strand.Digest), strand)
+}
+
+// check lets all answers expire, and compares the next ones.
+func (h *rememberedHistory) check() {
+	h.t.Helper()
+	h.advance(resolver.DefaultRefresh)
+	for _, fx := range h.all() {
+		fx.publish()
+	}
+
+	for _, id := range h.ids {
+		fresh := resolver.New(h, resolver.Options{Cache: h.counts, Now: h.clock})
+		got := h.answer(h.remembering, id, &h.entriesRemembering)
+		want := h.answer(fresh, id, &h.entriesNew)
+		fresh.Close()
+		if got != want {
+			h.t.Fatalf("the remembering resolver answers\n%s\nand a new one\n%s", got, want)
+		}
+	}
+}
+
+// answer describes the outcome of a lookup, and adds the number of fetched entries to entries.
+func (h *rememberedHistory) answer(r *resolver.Resolver, id registry.ID, entries *int) string {
+	h.entries = 0
+	found, err := r.Resolve(h.t.Context(), string(id))
+	*entries += h.entries
+
+	outcome := new(resolver.Error)
+	if errors.As(err, &outcome) {
+		found = outcome.Result
+	}
+	h.outcomes[outcome.Kind]++
+	if found == nil {
+		return fmt.Sprintf("%s, lost %t, evidence %t", outcome.Kind, outcome.Lost, outcome.Lie != nil)
+	}
+
+	text, err := wire.Encode(found)
+	must(h.t, err)
+	mark, err := r.Mark(found)
+	must(h.t, err)
+	return fmt.Sprintf("%s %s, mark %x", outcome.Kind, text, mark)
+}
+
+// passWindow lets the recovery window of each country pass.
+func (h *rememberedHistory) passWindow() {
+	h.advance(h.xa.store.Policy().Window() + time.Second)
+	h.advance(time.Second)
+}
+
+// The steps of a history follow.
+
+func (h *rememberedHistory) update() {
+	p := h.anyHolder()
+	for range 1 + h.random.IntN(3) {
+		h.change(p)
+	}
+}
+
+func (h *rememberedHistory) wait() { h.advance(time.Duration(h.random.IntN(100)) * time.Hour) }
+
+func (h *rememberedHistory) undo() {
+	p := h.anyHolder()
+	h.change(p)
+	theft := p.head
+	h.update()
+	h.check()
+	h.home(p).mustRecover(p.person, firstKey, theft, p.record())
+}
+
+func (h *rememberedHistory) move() {
+	p := h.anyHolder()
+	from := h.home(p)
+	p.country = (p.country + 1 + h.random.IntN(2)) % len(h.all())
+	to := h.home(p)
+
+	from.mustApply(p.person, from.signTransfer(p.person, to.country))
+	h.check()
+	h.passWindow()
+	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 { // otherwise the resolver misses the closing
+		h.check()
+	}
+	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(p.person, p.id)))
+	h.check()
+}
+
+func (h *rememberedHistory) erase() {
+	p := h.newHolder()
+	h.check()
+	h.xa.mustApply(p.person, h.xa.signOp(p.person, registry.Deactivate, secondKey, noUndo, nil))
+	h.check()
+	h.passWindow()
+	h.xa.mustErase(p.person)
+}
+
+// lengthenWindow makes a final operation undoable again, without any new entry of its passport.
+func (h *rememberedHistory) lengthenWindow() {
+	h.change(h.anyHolder())
+	h.passWindow()
+	h.check()
+
+	for _, fx := range h.all() {
+		next := *fx.store.Policy()
+		next.Version++
+		next.Iat = fx.now.Unix()
+		next.RecoveryWindow += 24 * 60 * 60
+		fx.mustSucceed(fx.submitPolicy(next, fx.accreditationKey))
+	}
+}
+
+// restore loses a proved change. The history then grows past its former length, and is finally repaired.
+func (h *rememberedHistory) restore() {
+	p := h.newHolder()
+	h.check()
+	backup := h.fork(h.xa)
+	atBackup := *p.person
+	h.change(p)
+
+	// The trust file names the new log early, so that the resolver has verified its histories with the same file.
+	backup.mustSucceed(backup.submit(IncarnationProposal(backup.store.NextPosition(), backup.index), nil, nil))
+	backup.publish()
+	old := "log " + h.xa.store.Log().Published().Key + "\n"
+	h.setZone(h.formerLogs + "log " + backup.store.Log().Published().Key + "\n")
+	h.formerLogs += old
+	h.check()
+
+	backup.now = h.xa.now
+	h.xa = backup
+	*p.person = atBackup
+	h.check()
+	h.change(p)
+	h.change(p)
+	h.check()
+	h.xa.mustUpdate(p.person, firstKey, p.record())
+}
+
+// forkLog continues the same log with another, longer history.
+func (h *rememberedHistory) forkLog() {
+	p := h.newHolder()
+	h.check()
+	branch := h.fork(h.xa)
+	atFork := *p.person
+	h.change(p)
+	h.check()
+
+	branch.now = h.xa.now
+	h.xa = branch
+	*p.person = atFork
+	for range 3 {
+		h.change(p)
+	}
+	h.ids = []registry.ID{p.id}
+	h.check()
+	if _, err := h.remembering.Resolve(h.t.Context(), string(p.id)); !errors.Is(err, resolver.Unverifiable) {
+		h.t.Errorf("after the fork: got %v, want %v", err, resolver.Unverifiable)
+	}
+}

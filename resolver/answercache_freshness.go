@@ -1,0 +1,156 @@
+package resolver
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/follow"
+	"github.com/dcann/dcann/resolver/internal/freshness"
+	"github.com/dcann/dcann/resolver/internal/rollback"
+)
+
+// This file gathers the facts about a cached answer, and acts on the verdict of freshness.Decide.
+
+// absenceLife is the TTL of a proof that a record does not exist. It is short because a slightly lagging node also
+// proves the absence of a newly created passport, whose holder is waiting.
+const absenceLife = 2 * time.Second
+
+// recent returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
+func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl time.Duration, search bool) *answer {
+	a, log := s.answer(id, home.Signers)
+	if a == nil {
+		return nil
+	}
+
+	// If the resolver follows this country's log, new log entries can invalidate the answer early, and their absence
+	// extends its TTL.
+	news := c.fetcher.newsOf(a, s.stamp)
+	if news.state != nil && !news.state.doubt && news.state.home.basis() == home.basis() {
+		c.extend(a, news)
+	}
+
+	// A search asks all countries for one passport. It finds an absence in nearly every country, and its requests are rate-limited.
+	limits := freshness.Limits{TTL: ttl, AbsenceTTL: absenceLife, MaxAge: c.options.MaxAge}
+	if search {
+		limits.AbsenceTTL = DefaultRefresh
+	}
+
+	facts := c.factsOf(a, log, home)
+	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, news)
+	verdict, until := freshness.Decide(facts, limits)
+	if verdict != freshness.Fresh {
+		return nil
+	}
+
+	a.rejoin = facts.ProviderChanged
+	s.stamp.addDependency(period{a.fetched, until}, s.country, home)
+	return a
+}
+
+// staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage. If a provider has
+// changed, the answer lacks the endpoints of the providers in this country.
+func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registry) *answer {
+	defer s.lock(id).Unlock()
+
+	a, log := s.answer(id, home.Signers)
+	if a == nil {
+		return nil
+	}
+	news := c.fetcher.newsOf(a, nil)
+	c.extend(a, news) // so that its age counts from the last poll
+
+	facts := c.factsOf(a, log, home)
+	if !c.servesInOutage(facts) { // the counts of such an answer must not be completed
+		return nil
+	}
+	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, news)
+	if (facts.RecordChanged || facts.ProviderChanged) && a.Due != nil {
+		s.completeCounts(a) // a process may have crashed between writing the answer and its counts
+		facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, news)
+	}
+	if !c.servesInOutage(facts) {
+		return nil
+	}
+
+	a.rejoin = facts.ProviderChanged && facts.CanRejoin && facts.Log == freshness.CurrentLog
+	for i := range a.Strands {
+		if facts.ProviderChanged && a.Strands[i].Provider.Country() == s.country {
+			withhold(&a.Strands[i], registry.CountryUnreachable)
+		}
+	}
+	a.Proof.Stale = true
+	return a
+}
+
+// servesInOutage reports whether an answer with these facts may be served as stale.
+func (c *answerCache) servesInOutage(facts freshness.Facts) bool {
+	facts.Outage = true
+	verdict, _ := freshness.Decide(facts, freshness.Limits{MaxAge: c.options.MaxAge, MaxStale: c.options.MaxStale})
+	return verdict == freshness.Stale
+}
+
+// factsOf returns the facts about a cached answer, apart from those that changesOf finds.
+func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, home Registry) freshness.Facts {
+	status := cmp.Or(a.Organisation, new(wire.Standing)).Status
+	return freshness.Facts{
+		Now:        c.options.Now(),
+		Fetched:    a.fetched,
+		Sealed:     a.Proof.AsOf.Millis().Time(),
+		Absent:     a.Status == "",
+		Sanctioned: status == registry.OrgSuspended || status == registry.OrgRevoked,
+		Incomplete: a.outdated(),
+		Trust:      a.trustUnder(home),
+		Log:        a.logUnder(log),
+		Zone:       c.zoneOf(a.country, home),
+		CanRejoin:  a.Extensible != nil,
+	}
+}
+
+// trustUnder compares the keys that verified a stored answer with those that are trusted now.
+func (a *answer) trustUnder(home Registry) freshness.Trust {
+	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers)) {
+		return freshness.SameTrust
+	}
+
+	// If the user's trust file overrides the zone (demanded), the fingerprint must match exactly.
+	trusted := trustedKeyHashes(home.Signers, a.Proof.Origin)
+	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
+	if home.demanded || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {
+		return freshness.KeysWithdrawn
+	}
+	return freshness.KeysKept
+}
+
+func (a *answer) logUnder(log rollback.CurrentLog) freshness.Log {
+	switch a.Proof.Origin {
+	case log.Origin:
+		return freshness.CurrentLog
+	case log.Restarted:
+		return freshness.PreviousLog
+	}
+	return freshness.OlderLog
+}
+
+func (c *answerCache) zoneOf(country registry.Country, home Registry) freshness.Zone {
+	switch err := c.fetcher.countries.compareZones(country, home.Zone); {
+	case err == nil:
+		return freshness.KnownZone
+	case errors.Is(err, Unverifiable):
+		return freshness.SplitZone
+	}
+	return freshness.NewerZone
+}
+
+// changesOf reports whether the record (including its strands) or a provider has changed since the answer was fetched.
+// It checks the stored counts and the followed log. An unreadable count is treated as a change to the record.
+func (s countryStore) changesOf(a *answer, n news) (record, provider bool) {
+	own, all, err := a.sumCounts(s.entries)
+	counted := all != a.counts
+	record = err != nil || counted && own != a.Own || n.own == follow.Changed
+	return record, counted || n.providers == follow.Changed
+}

@@ -1,0 +1,135 @@
+package resolver
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Package freshness tests the rule itself. These tests check that the resolver gives it the right facts.
+
+// newStaleFixture returns a fixture whose resolver serves stale answers for an hour.
+func newStaleFixture(t *testing.T) *fixture {
+	t.Parallel()
+	f := newFixture(t, NewMemory(100))
+	f.options.MaxStale = time.Hour
+	f.restart()
+	return f
+}
+
+// servedInOutage takes the node down, and returns how the record is then served: "fresh", "stale" or "not at all".
+func (f *fixture) servedInOutage(id registry.ID) string {
+	f.Helper()
+	f.node.Fail(registry.Unavailable)
+	r, err := f.resolver.Resolve(f.Context(), string(id))
+	switch {
+	case errors.Is(err, Unreachable):
+		return "not at all"
+	case err != nil:
+		f.Fatalf("got %v, want a result or an outage", err)
+	case r.Proof.Stale:
+		return "stale"
+	}
+	return "fresh"
+}
+
+func (f *fixture) wantInOutage(id registry.ID, want string) {
+	f.Helper()
+	if got := f.servedInOutage(id); got != want {
+		f.Errorf("during an outage, the record is served %s, want %s", got, want)
+	}
+}
+
+func TestSanctionedOrganisationIsStaleOnlyUpToMaxAge(t *testing.T) {
+	for status, afterMaxAge := range map[registry.OrgStatus]string{
+		registry.OrgActive: "stale", registry.OrgSuspended: "not at all", registry.OrgRevoked: "not at all",
+	} {
+		t.Run(string(status), func(t *testing.T) {
+			f := newStaleFixture(t)
+			f.Accredit(f.Vault, status, 1)
+			f.publish()
+			f.mustResolve(f.Vault)
+
+			f.advance(DefaultRefresh)
+			f.wantInOutage(f.Vault, "stale")
+			f.advance(proof.MaxAge)
+			f.wantInOutage(f.Vault, afterMaxAge)
+		})
+	}
+}
+
+// The trust file names all logs from the start, so that only the restores differ.
+func TestRestoreEndsFreshnessAndSecondEndsFallback(t *testing.T) {
+	f := newStaleFixture(t)
+	first := f.Restore(f.Registry)
+	second := first.Restore(first)
+	f.trustFile += "log " + first.Key() + "\nlog " + second.Key() + "\n"
+	f.restart()
+	f.mustResolve(f.Alice)
+	f.wantInOutage(f.Alice, "fresh")
+
+	for i, restored := range []*rogue.Registry{first, second} {
+		f.node.Show(restored.Seal())
+		f.wantFreshError(unknownID(rogue.Country, i), Absent, "") // shows the new log to the resolver
+		f.wantInOutage(f.Alice, []string{"stale", "not at all"}[i])
+	}
+}
+
+func TestRegistrysZoneEndsFreshnessOrFallback(t *testing.T) {
+	version := func(n int64, hash string) registry.ZoneVersion {
+		role := registry.RoleVersion{Version: n, SHA256: strings.Repeat(hash, 64)}
+		return registry.ZoneVersion{Root: role, Targets: role}
+	}
+
+	ours := version(2, "a")
+	for want, logged := range map[string]registry.ZoneVersion{
+		"fresh": ours, "stale": version(3, "b"), "not at all": version(2, "b"),
+	} {
+		t.Run(want, func(t *testing.T) {
+			f := newStaleFixture(t)
+			f.resolver = New(inZone{f.resolver.trust, &Zone{Version: ours, Behind: func() {}}}, f.options)
+			defer f.resolver.Close()
+			f.mustResolve(f.Alice)
+
+			f.Follow(logged)
+			f.publish()
+			_, _, _ = f.resolver.Inspect(f.Context(), rogue.Country) // shows the zone to the resolver, and evicts no answer
+			f.wantInOutage(f.Alice, want)
+		})
+	}
+}
+
+func TestClockThatWasSetBackEndsFreshness(t *testing.T) {
+	f := newStaleFixture(t)
+	f.mustResolve(f.Alice)
+	f.wantInOutage(f.Alice, "fresh")
+	f.advance(-time.Hour)
+	f.wantInOutage(f.Alice, "not at all")
+}
+
+func TestRecordOnlyAsksNoOtherCountry(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, nil)
+	abroad := rogue.NewIn("xa")
+	abroadNode := newNode(t)
+	abroadNode.Show(abroad.Seal())
+	passport := f.AddCustomer(abroad)
+	f.publish()
+
+	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", f.Key(), f.node.URL, abroad.Key(), abroadNode.URL)
+	r := New(rogue.Must(Pinned(trust)), f.options)
+	defer r.Close()
+
+	for _, recordOnly := range []bool{true, false} {
+		strand := rogue.Must(r.Find(t.Context(), string(passport), Query{RecordOnly: recordOnly})).Strands[0]
+		if asked := abroadNode.Requests.Load() > 0; asked == recordOnly || (strand.Endpoint == nil) != recordOnly {
+			t.Errorf("RecordOnly %t: the provider's country was asked: %t, and the strand is %+v", recordOnly, asked, strand)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package freshness
+
+import (
+	"testing"
+	"time"
+)
+
+func TestDecide(t *testing.T) {
+	fetched := time.UnixMilli(1_800_000_000_000)
+	limits := Limits{TTL: time.Minute, AbsenceTTL: 2 * time.Second, MaxAge: 5 * time.Minute, MaxStale: time.Hour}
+	aged := func(d time.Duration) func(*Facts) { return func(f *Facts) { f.Now = fetched.Add(d) } }
+	sealAged := func(d time.Duration) func(*Facts) { return func(f *Facts) { f.Sealed = f.Now.Add(-d) } }
+
+	// Each case changes an answer that was just fetched, and has the verdicts without and with an outage.
+	for name, c := range map[string]struct {
+		change         func(*Facts)
+		normal, outage Verdict
+	}{
+		"just fetched":            {aged(0), Fresh, Stale},
+		"just within the TTL":     {aged(limits.TTL - 1), Fresh, Stale},
+		"at the TTL":              {aged(limits.TTL), Fetch, Stale},
+		"just within MaxStale":    {aged(limits.MaxStale - 1), Fetch, Stale},
+		"at MaxStale":             {aged(limits.MaxStale), Fetch, Fetch},
+		"a clock that went back":  {aged(-1), Fetch, Fetch},
+		"a seal at MaxAge":        {sealAged(limits.MaxAge), Fresh, Stale},
+		"a seal beyond MaxAge":    {sealAged(limits.MaxAge + time.Millisecond), Fetch, Stale},
+		"a seal beyond MaxStale":  {sealAged(limits.MaxStale + time.Millisecond), Fetch, Fetch},
+		"a new absence":           {func(f *Facts) { f.Absent = true }, Fresh, Fetch},
+		"an absence at its TTL":   {func(f *Facts) { f.Absent, f.Now = true, fetched.Add(limits.AbsenceTTL) }, Fetch, Fetch},
+		"a recent sanction":       {func(f *Facts) { f.Sanctioned, f.Now = true, fetched.Add(limits.MaxAge-1) }, Fetch, Stale},
+		"a sanction at MaxAge":    {func(f *Facts) { f.Sanctioned, f.Now = true, fetched.Add(limits.MaxAge) }, Fetch, Fetch},
+		"an earlier release's":    {func(f *Facts) { f.Incomplete = true }, Fetch, Stale},
+		"a zone that keeps keys":  {func(f *Facts) { f.Trust = KeysKept }, Fetch, Stale},
+		"a withdrawn key":         {func(f *Facts) { f.Trust = KeysWithdrawn }, Fetch, Fetch},
+		"one restore":             {func(f *Facts) { f.Log = PreviousLog }, Fetch, Stale},
+		"two restores":            {func(f *Facts) { f.Log = OlderLog }, Fetch, Fetch},
+		"a newer zone":            {func(f *Facts) { f.Zone = NewerZone }, Fetch, Stale},
+		"a split zone":            {func(f *Facts) { f.Zone = SplitZone }, Fetch, Fetch},
+		"a changed record":        {func(f *Facts) { f.RecordChanged = true }, Fetch, Fetch},
+		"a changed provider":      {func(f *Facts) { f.ProviderChanged = true }, Fetch, Stale},
+		"a provider that rejoins": {func(f *Facts) { f.ProviderChanged, f.CanRejoin = true, true }, Fresh, Stale},
+		"no facts":                {func(f *Facts) { *f = Facts{} }, Fetch, Fetch},
+	} {
+		f := Facts{Now: fetched, Fetched: fetched, Sealed: fetched, Trust: SameTrust, Log: CurrentLog, Zone: KnownZone}
+		c.change(&f)
+		for outage, want := range map[bool]Verdict{false: c.normal, true: c.outage} {
+			f.Outage = outage
+			got, until := Decide(f, limits)
+			if got != want {
+				t.Errorf("%s, outage %t: got the verdict %d, want %d", name, outage, got, want)
+			}
+
+			later := f
+			later.Now = until
+			if then, _ := Decide(later, limits); got != Fetch && (then != Fetch || !f.Now.Before(until)) {
+				t.Errorf("%s, outage %t: the verdict does not end at %s", name, outage, until)
+			}
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file fetches a record's bundle without the entries that the historyCache has, and keeps that cache up to date.
+
+// prove fetches and verifies the bundle of a record, in the given version or ("") the latest.
+func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
+	record := merkle.RecordKey(string(id))
+	if version != "" { // a cached history lacks the text of earlier versions
+		l.uncached = record
+	}
+
+	b, a, err := l.proveRest(ctx, id, version)
+	refused := err != nil && b != nil && b == l.refused && classify(err).Kind == Unverifiable && !isLie(err)
+	if refused && b.Record.From > 0 {
+		// The new entries may not continue the cached ones. Only the whole history shows whether anything is wrong.
+		l.uncached = record
+		return l.proveRest(ctx, id, version)
+	}
+	return b, a, err
+}
+
+// proveRest is one attempt of prove.
+func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
+	policy := merkle.PolicyKey(string(l.country))
+	if l.epoch == 0 {
+		l.epoch = l.historyCache.get(policy, l.country, l.signers).epoch
+	}
+
+	// Request the last known entry again, because a node sends the policy only with entries. A new policy can change the result
+	// of an unchanged record: a longer recovery window also applies to earlier operations.
+	known := l.history(merkle.RecordKey(string(id)))
+	q := proof.Query{From: known.BeforeLast(), PolicyFrom: l.history(policy).From(), Version: version}
+
+	if b := l.takePrefetched(id, q); b != nil {
+		if b.Seal.Epoch == l.epoch {
+			b.Record.SkipTo(known.From())
+		}
+		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
+			return b, a, err
+		}
+	}
+
+	b, _, err := l.node.Bundle(ctx, id, q, l.waits)
+	incremental := q.From+q.PolicyFrom > 0
+	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
+	if incremental && nodeLacksPrefix {
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, l.waits)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if b.Record.From > 0 {
+		b.Record.SkipTo(known.From())
+	}
+	a, err := l.verifyAndCache(ctx, b)
+	return b, a, err
+}
+
+// verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.
+func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
+	a, err := l.verify(ctx, b)
+	if err != nil && !isLost(err) { // cache a rolled-back provider too, or every customer's lookup would fetch it again
+		return nil, err
+	}
+	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
+		if s != nil && (s.Policy() != nil || isOrganisation(s)) {
+			l.historyCache.putShared(cachedHistory{s, l.country, l.epoch, l.signers})
+		}
+	}
+	return a, err
+}
+
+// cachePassport caches the history of the passport that the lookup has proved, or drops it if the passport has left the country
+// or was erased. The caller holds the record's lock and has seen no later count, so a slow lookup cannot bring an erased
+// history back.
+func (l *lookup) cachePassport(id registry.ID) {
+	s := l.record
+	switch {
+	case s == nil || s.Key != merkle.RecordKey(string(id)) || isOrganisation(s):
+	case s.Status() == registry.Erased, s.Status() == registry.Moved:
+		l.historyCache.drop(s.Key)
+	case l.began != generation{}:
+		l.began.ifCurrent(func() { l.historyCache.putPassport(cachedHistory{s, l.country, l.epoch, l.signers}) })
+	}
+}
+
+// history returns the cached complete history of a subject, or nil. It returns the same for the rest of the lookup, even if a
+// concurrent lookup extends the historyCache. The node was asked only for the entries after this history, so its answer must
+// be verified against exactly this one.
+func (l *lookup) history(k merkle.Key) *proof.Subject {
+	if k == l.uncached {
+		return nil
+	}
+
+	if _, seen := l.histories[k]; !seen {
+		l.histories[k] = nil
+		if h := l.historyCache.get(k, l.country, l.signers); h.epoch == l.epoch {
+			l.histories[k] = h.Subject
+		}
+	}
+	return l.histories[k]
+}

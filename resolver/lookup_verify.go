@@ -1,0 +1,98 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
+)
+
+// This file checks a bundle against the conditions of trust, which package rollback lists.
+
+// verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
+// counts in l.due. If a restore has lost a change of the record, it returns the answer together with the error.
+func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
+	if err := l.awaitZoneCheck(ctx); err != nil {
+		return nil, err
+	}
+
+	claimed, err := b.Checkpoint()
+	if err != nil {
+		return nil, err
+	}
+	if !rollback.IsLogOf(claimed.Origin, l.country) {
+		return nil, errorf(Unverifiable, "the proof is from the log %.80q, which is not a log of country %s",
+			claimed.Origin, l.country)
+	}
+
+	// Refuse a log that is known to have forked. Bundles that were prefetched together run the shared checks only once.
+	shared := l.sharedChecksOf(b)
+	_, err = shared.honest.run(l, func() (struct{}, error) {
+		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	// Histories from the log of another epoch cannot be continued.
+	claimed.Epoch = b.Seal.Epoch
+	if claimed.Epoch != l.epoch {
+		l.epoch = claimed.Epoch
+		clear(l.histories)
+	}
+
+	// Verify the proofs. The callback supplies what was proved earlier about each subject.
+	clear(l.counts) // another process may have written them
+	var cacheErr error
+	id := cmp.Or(b.Record, new(proof.History)).ID
+	if id != "" && b.Policy == nil { // a cached history counts only together with the policy in force
+		l.histories[merkle.RecordKey(string(id))] = nil
+	}
+
+	now := l.options.Now()
+	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
+	a, err := shared.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
+		s, err := l.subject(k, claimed)
+		cacheErr = cmp.Or(cacheErr, err)
+		return s
+	}, now)
+	switch {
+	case cacheErr != nil:
+		return nil, cacheErr
+	case err != nil:
+		l.refused = b
+		cause := l.diagnose(ctx, b.Sealed(), err)
+		return nil, l.cache.saveEvidence(cause, l.signers)
+	}
+
+	// Check that the log extends the earlier checkpoints, that no count has fallen, and that no removed key was used.
+	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
+	if err != nil {
+		return nil, l.cache.saveEvidence(err, l.signers)
+	}
+	if err := l.collectCounts(id, a); err != nil {
+		return nil, err
+	}
+	if err := l.checkStatuses(ctx, b, a, shared); err != nil {
+		return nil, err
+	}
+
+	if !rollback.IsRecent(a.Time, now, l.options.MaxAge) {
+		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
+			now.Sub(a.Time).Round(time.Second), l.options.MaxAge)
+	}
+
+	s := a.Record(id)
+	if s == nil {
+		return a, nil
+	}
+	l.record = s
+	if isOrganisation(s) {
+		l.histories[s.Key] = s
+	}
+	return a, lostError(id, l.lost[s.Key].needs)
+}
