@@ -63,12 +63,16 @@ func dereferenced(content []byte, v *state.View, now registry.Millis) []byte {
 func appendPart(dst []byte, v *state.View, context, onlyService, fragment string) []byte {
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {
-			return appendMethod(appendContext(dst, context), v, &v.Keys[i])
+			method := verificationMethod(v.ID, &v.Keys[i])
+			method.Context = contextValue(context)
+			return appendJSON(dst, &method)
 		}
 	}
 	for e := range services(v, onlyService) {
 		if e.fragment == fragment {
-			return e.append(appendContext(dst, context), v.ID)
+			found := e.inDocumentOf(v.ID)
+			found.Context = contextValue(context)
+			return appendJSON(dst, &found)
 		}
 	}
 	return nil

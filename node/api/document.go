@@ -3,6 +3,8 @@ package api
 import (
 	"slices"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -13,29 +15,34 @@ import (
 // A record changes through signed operations, and each operation makes a new version of it. If a key is stolen, the owner can
 // use a stronger key to undo the thief's operations for a limited time. The undone versions can still be requested.
 
-// appendDocument writes v as wire.Document (DESIGN 12). context is the JSON-LD context of the representation,
+// appendDocument writes v as a DID document (DESIGN 12). context is the JSON-LD context of the representation,
 // or empty for none. If onlyService is not empty, the document has only the service with that fragment.
 func appendDocument(dst []byte, v *state.View, context, onlyService string) []byte {
-	dst = appendContext(dst, context)
-	dst = append(dst, `"id":`...)
-	dst = appendString(dst, v.ID)
-	if len(v.Keys) > 0 {
-		dst = appendMethods(dst, v)
-		dst = appendRelationship(dst, "authentication", v, authenticates)
-		dst = appendRelationship(dst, "assertionMethod", v, asserts)
+	d := wire.Document{Context: contextValue(context), ID: v.ID}
+	for i := range v.Keys {
+		key := &v.Keys[i]
+		method := verificationMethod(v.ID, key)
+		d.VerificationMethod = append(d.VerificationMethod, method)
+		if authenticates(key) {
+			d.Authentication = append(d.Authentication, method.ID)
+		}
+		if asserts(key) {
+			d.AssertionMethod = append(d.AssertionMethod, method.ID)
+		}
 	}
-	dst = appendServices(dst, v, onlyService)
-	return append(dst, '}')
+
+	for e := range services(v, onlyService) {
+		d.Service = append(d.Service, e.inDocumentOf(v.ID))
+	}
+	return appendJSON(dst, &d)
 }
 
-// appendContext opens an object, and writes context into it unless it is empty.
-func appendContext(dst []byte, context string) []byte {
-	dst = append(dst, '{')
-	if context != "" {
-		dst = append(dst, `"@context":`...)
-		dst = append(append(dst, context...), ',')
+// contextValue returns nil for an empty context, so that the member is omitted.
+func contextValue(context string) jsontext.Value {
+	if context == "" {
+		return nil
 	}
-	return dst
+	return jsontext.Value(context)
 }
 
 // withoutStolen returns the keys of an organisation's view v, without those that a thief may hold. A document must not list
@@ -66,67 +73,43 @@ func asserts(k *registry.Key) bool {
 	return k.Retired == nil && (k.Has(registry.UseGrant) || k.Has(registry.UseSign))
 }
 
-func appendMethods(dst []byte, v *state.View) []byte {
-	dst = append(appendName(dst, "verificationMethod"), '[')
-	for i := range v.Keys {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = appendMethod(append(dst, '{'), v, &v.Keys[i])
-	}
-	return append(dst, ']')
-}
-
-// appendMethod writes the members of a key's object, and closes the object.
-func appendMethod(dst []byte, v *state.View, k *registry.Key) []byte {
-	dst = append(dst, `"id":`...)
-	dst = appendFragment(dst, v.ID, k.ID)
-	dst = append(dst, `,"type":"Multikey"`...)
-	dst = appendMember(dst, "controller", v.ID)
-	dst = appendMember(dst, "publicKeyMultibase", k.Key)
+func verificationMethod(owner registry.ID, k *registry.Key) wire.VerificationMethod {
+	method := wire.VerificationMethod{ID: fragmentURL(owner, k.ID), Type: "Multikey", Controller: owner, PublicKeyMultibase: string(k.Key)}
 	if k.Retired != nil { // W3C Controlled Identifiers 1.0, section 2.2
-		retired := registry.Millis(*k.Retired * 1000) // from Unix seconds
-		dst = appendSecond(appendName(dst, "revoked"), retired)
+		method.Revoked = secondOf(registry.Millis(*k.Retired * 1000)) // from Unix seconds
 	}
-	return append(dst, '}')
+	return method
 }
 
-// appendFragment writes the absolute DID URL of a fragment. Neither id nor fragment needs escaping.
-func appendFragment(dst []byte, id registry.ID, fragment string) []byte {
-	dst = append(dst, '"')
-	dst = append(dst, id...)
-	dst = append(dst, '#')
-	dst = append(dst, fragment...)
-	return append(dst, '"')
-}
+// fragmentURL returns the absolute DID URL of a fragment.
+func fragmentURL(id registry.ID, fragment string) string { return string(id) + "#" + fragment }
 
-// appendRelationship writes the verification relationship name, with the keys for which has is true. It writes nothing if
-// there are none, because DID Core allows no empty list.
-func appendRelationship(dst []byte, name string, v *state.View, has func(*registry.Key) bool) []byte {
-	first := true
-	for i := range v.Keys {
-		if !has(&v.Keys[i]) {
-			continue
-		}
-		if first {
-			dst = append(appendName(dst, name), '[')
-		} else {
-			dst = append(dst, ',')
-		}
-		first = false
-		dst = appendFragment(dst, v.ID, v.Keys[i].ID)
-	}
-	if !first {
-		dst = append(dst, ']')
-	}
-	return dst
-}
-
-// appendDocumentMetadata writes wire.DocumentMetadata of v. closeProved ends the object; in a resolver, it first adds a
-// summary of the proof as the member "proved".
+// appendDocumentMetadata writes the metadata of v's document. A resolver adds the summary of its proof, which is already encoded.
 func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []byte {
+	body := struct {
+		wire.DocumentMetadata
+		Proved jsontext.Value `json:"proved,omitzero"`
+	}{DocumentMetadata: documentMetadata(v, now)}
+	if v.Proof != nil {
+		body.Proved = v.Proof.JSON
+	}
+	return appendJSON(dst, &body)
+}
+
+func documentMetadata(v *state.View, now registry.Millis) wire.DocumentMetadata {
 	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased, and knows no times
-		return closeProved(append(dst, `{"deactivated":true`...), "proved", v)
+		return wire.DocumentMetadata{Deactivated: true}
+	}
+
+	m := wire.DocumentMetadata{
+		Created:       secondOf(v.Created),
+		Deactivated:   v.Status != registry.Active,
+		VersionID:     v.Version,
+		NextVersionID: v.NextVersion,
+		Undone:        v.Undone,
+		Incomplete:    incomplete(v),
+		Accreditation: accreditationIn(v),
+		Withheld:      withheldStrands(v),
 	}
 
 	seq := v.VersionSeq
@@ -135,80 +118,46 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 		seq = v.Seq
 		updated = v.Updated
 	}
-
-	dst = append(dst, `{"created":`...)
-	dst = appendSecond(dst, v.Created)
 	if seq > 0 {
-		dst = appendSecond(appendName(dst, "updated"), updated)
-	}
-	if v.Status != registry.Active {
-		dst = append(dst, `,"deactivated":true`...)
-	}
-	if v.Version != "" {
-		dst = appendMember(dst, "versionId", v.Version)
+		m.Updated = secondOf(updated)
 	}
 
 	if v.NextVersion != "" {
-		dst = appendMember(dst, "nextVersionId", v.NextVersion)
-		dst = appendSecond(appendName(dst, "nextUpdate"), v.NextUpdate)
-	}
-	if v.Undone {
-		dst = append(dst, `,"undone":true`...)
+		m.NextUpdate = secondOf(v.NextUpdate)
 	}
 	if showsFinalAt(v, now) {
-		dst = appendSecond(appendName(dst, "finalAt"), v.FinalAt)
+		m.FinalAt = secondOf(v.FinalAt)
 	}
-	if why := incomplete(v); why != "" {
-		dst = appendMember(dst, "incomplete", why)
-	}
-	dst = appendAccreditation(dst, v)
-	dst = appendWithheld(dst, v)
-	return closeProved(dst, "proved", v)
+	return m
 }
 
-// appendAccreditation writes the member "accreditation" for the newest version of an organisation that is not deactivated.
+// accreditationIn returns nil, except for the newest version of an organisation that is not deactivated.
 // An earlier version gets none: it may list roles that were never accredited, and an issuer can name any version in a JWT.
 // Nor does a lookup by time: the organisation may have been suspended then.
-func appendAccreditation(dst []byte, v *state.View) []byte {
+func accreditationIn(v *state.View) *wire.Accreditation {
 	o := v.Organisation
 	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head || v.ByTime {
-		return dst
+		return nil
 	}
-
-	dst = append(appendName(dst, "accreditation"), `{"status":`...)
-	dst = appendString(dst, o.Standing)
-	dst = appendUint(dst, "epoch", o.Epoch)
-	dst = appendStrings(appendName(dst, "roles"), o.Record.Roles)
-	return append(dst, '}')
+	return &wire.Accreditation{Status: o.Standing, Epoch: o.Epoch, Roles: o.Record.Roles}
 }
 
-// appendWithheld writes the member "withheld", unless each public strand is a service of the document.
-func appendWithheld(dst []byte, v *state.View) []byte {
+// withheldStrands returns nil if each public strand is a service of the document.
+func withheldStrands(v *state.View) *wire.WithheldStrands {
 	if v.Status != registry.Active { // there is no document
-		return dst
+		return nil
 	}
 
-	first := true
+	withheld := wire.WithheldStrands{}
 	for i := range v.Strands {
-		s := &v.Strands[i]
-		if s.Withheld == "" {
-			continue
+		if s := &v.Strands[i]; s.Withheld != "" {
+			withheld[s.Strand.ID] = s.Withheld
 		}
-		if first {
-			dst = append(appendName(dst, "withheld"), '{')
-		} else {
-			dst = append(dst, ',')
-		}
-		first = false
-		dst = append(appendString(dst, s.Strand.ID), ':')
-		dst = appendString(dst, s.Withheld)
 	}
-	if !first {
-		dst = append(dst, '}')
+	if len(withheld) == 0 {
+		return nil
 	}
-	return dst
+	return &withheld
 }
 
-func appendSecond(dst []byte, at registry.Millis) []byte {
-	return append(wire.AppendSeconds(append(dst, '"'), at), '"')
-}
+func secondOf(at registry.Millis) string { return string(wire.AppendSeconds(nil, at)) }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"net/url"
-	"strconv"
 
 	"github.com/labstack/echo/v4"
 
@@ -78,7 +77,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 				p.body = append(p.body, ',')
 			}
 			first = false
-			p.body = appendHistoryEntry(p.body, &entries[i])
+			p.body = appendJSON(p.body, historyEntry(&entries[i]))
 			after = &entries[i].Seq
 		}
 		if err := p.endStep(ctx, len(entries)); err != nil {
@@ -94,16 +93,13 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 	return nil
 }
 
-// appendHistoryEntry writes wire.HistoryEntry.
-func appendHistoryEntry(dst []byte, e *state.HistoryEntry) []byte {
-	dst = appendString(append(dst, `{"op":`...), e.Operation.Name)
-	dst = appendUint(dst, "seq", e.Seq)
-	dst = appendUint(dst, "position", e.Position)
-	dst = appendTime(dst, "time", e.Time)
-	dst = strconv.AppendBool(appendName(dst, "undone"), e.Undone)
+func historyEntry(e *state.HistoryEntry) *wire.HistoryEntry {
+	entry := &wire.HistoryEntry{Op: e.Operation.Name, Seq: e.Seq, Position: e.Position, Time: wire.Time(e.Time), Undone: e.Undone,
+		Operation: string(e.Operation.Bytes())}
 	if e.Arrival != "" { // the operation moved the passport to another country, and the move is complete
-		dst = appendTime(appendTime(dst, "closed", e.Move.Closed), "arrived", e.Move.Arrived)
-		dst = appendMember(dst, "arrival", e.Arrival)
+		entry.Closed = wire.Time(e.Move.Closed)
+		entry.Arrived = wire.Time(e.Move.Arrived)
+		entry.Arrival = e.Arrival
 	}
-	return append(appendMember(dst, "operation", string(e.Operation.Bytes())), '}')
+	return entry
 }

@@ -72,48 +72,51 @@ func renderJWKSet(buffer []byte, v *state.View, now registry.Millis) (*rendered,
 		return nil, movedAway(v)
 	}
 
-	body := append(buffer, `{"keys":[`...)
-	first := true
+	var set struct {
+		Keys []jwk `json:"keys"`
+	}
 	for i := range v.Keys {
 		key := &v.Keys[i]
 		if v.Status != registry.Active || !asserts(key) {
 			continue
 		}
 
-		if !first {
-			body = append(body, ',')
-		}
-		first = false
-		var err error
-		if body, err = appendJWK(body, v.ID, key); err != nil {
+		public, err := jwkOf(v.ID, key)
+		if err != nil {
 			return nil, err
 		}
+		set.Keys = append(set.Keys, public)
 	}
-	body = append(body, "]}"...)
-
-	return newRendered(http.StatusOK, valueJWKSet, nil, body, v, now), nil
+	return newRendered(http.StatusOK, valueJWKSet, nil, appendJSON(buffer, &set), v, now), nil
 }
 
-// appendJWK writes one key. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
+// jwk is a public key in a JWK Set.
+type jwk struct {
+	ID        string `json:"kid"`
+	Use       string `json:"use"`
+	Algorithm string `json:"alg,omitzero"`
+	Type      string `json:"kty"`
+	Curve     string `json:"crv"`
+	X         string `json:"x"`
+	Y         string `json:"y,omitzero"`
+}
+
+// jwkOf converts one key. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
 //
 // Some libraries use only a key that has alg. An Ed25519 key has none, since no value suits all. Our JWS headers have the alg Ed25519
 // (RFC 9864). The library jose then skips a key whose alg is EdDSA, while PyJWT skips a key whose alg is Ed25519.
-func appendJWK(dst []byte, owner registry.ID, key *registry.Key) ([]byte, error) {
+func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	x, y, err := coordinates(key.Key)
 	if err != nil {
-		return nil, err
+		return jwk{}, err
 	}
 
-	dst = appendFragment(append(dst, `{"kid":`...), owner, key.ID)
+	id := fragmentURL(owner, key.ID)
+	encode := base64.RawURLEncoding.EncodeToString
 	if y == nil {
-		dst = append(dst, `,"use":"sig","kty":"OKP","crv":"Ed25519"`...) // RFC 8037
-		dst = appendBase64(dst, "x", x)
-	} else {
-		dst = append(dst, `,"use":"sig","alg":"ES256","kty":"EC","crv":"P-256"`...) // RFC 7518, section 6.2
-		dst = appendBase64(dst, "x", x)
-		dst = appendBase64(dst, "y", y)
+		return jwk{ID: id, Use: "sig", Type: "OKP", Curve: "Ed25519", X: encode(x)}, nil // RFC 8037
 	}
-	return append(dst, '}'), nil
+	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil // RFC 7518, 6.2
 }
 
 // coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. The key was validated when its
@@ -136,10 +139,4 @@ func coordinates(key jws.Multikey) (x, y []byte, err error) {
 		return nil, nil, fmt.Errorf("the stored key %q is neither an Ed25519 nor a P-256 key", key)
 	}
 	return px.FillBytes(make([]byte, coordinateBytes)), py.FillBytes(make([]byte, coordinateBytes)), nil
-}
-
-func appendBase64(dst []byte, name string, value []byte) []byte {
-	dst = append(appendName(dst, name), '"')
-	dst = base64.RawURLEncoding.AppendEncode(dst, value)
-	return append(dst, '"')
 }

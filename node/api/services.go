@@ -119,36 +119,16 @@ func (e *service) url() string {
 	return e.endpoint.URL
 }
 
-// append writes the members of the service's object, and closes the object.
-func (e *service) append(dst []byte, id registry.ID) []byte {
-	dst = append(dst, `"id":`...)
-	dst = appendFragment(dst, id, e.fragment)
-	if e.strand != nil {
-		dst = append(dst, `,"type":"`+wire.ServiceVault+`"`...)
-		dst = appendEndpoints(appendName(dst, "serviceEndpoint"), &e.strand.Strand, e.strand.Endpoints)
-		return append(dst, '}')
+// inDocumentOf returns the service as the document of id lists it.
+func (e *service) inDocumentOf(id registry.ID) wire.Service {
+	if e.strand == nil {
+		return wire.Service{ID: fragmentURL(id, e.fragment), Type: wire.ServiceProvider, Endpoint: wire.Endpoints{e.endpoint.URL},
+			Protocol: e.endpoint.Protocol}
 	}
-	dst = append(dst, `,"type":"`+wire.ServiceProvider+`"`...)
-	dst = appendMember(dst, "serviceEndpoint", e.endpoint.URL)
-	dst = appendMember(dst, "protocol", e.endpoint.Protocol)
-	return append(dst, '}')
-}
 
-// appendServices writes the document's member "service", unless there are no services. If onlyService is not empty, it writes
-// only the service with that fragment.
-func appendServices(dst []byte, v *state.View, onlyService string) []byte {
-	first := true
-	for e := range services(v, onlyService) {
-		if first {
-			dst = append(appendName(dst, "service"), '[')
-		} else {
-			dst = append(dst, ',')
-		}
-		first = false
-		dst = e.append(append(dst, '{'), v.ID)
+	vault := wire.Service{ID: fragmentURL(id, e.fragment), Type: wire.ServiceVault}
+	for _, endpoint := range e.strand.Endpoints {
+		vault.Endpoint = append(vault.Endpoint, e.strand.Strand.Endpoint(endpoint))
 	}
-	if !first {
-		dst = append(dst, ']')
-	}
-	return dst
+	return vault
 }

@@ -131,7 +131,7 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) error {
 
 	body := c.plain
 	etag := fmt.Sprintf("%x", c.digest[:16])
-	if c.gzipped != nil && acceptsGzip(r) {
+	if c.gzipped != nil && caching.AcceptsGzip(r) {
 		body = c.gzipped
 		etag += "-gzip"
 		h.Set("Content-Encoding", "gzip")
@@ -140,14 +140,4 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) error {
 	h.Set("Etag", strconv.Quote(etag))
 	http.ServeContent(caching.OffForErrors(w), r, "", time.Time{}, bytes.NewReader(body))
 	return nil
-}
-
-// acceptsGzip reports whether a request names gzip without a weight, as browsers do. All others get the plain file.
-func acceptsGzip(r *http.Request) bool {
-	for coding := range strings.SplitSeq(r.Header.Get("Accept-Encoding"), ",") {
-		if strings.TrimSpace(coding) == "gzip" {
-			return true
-		}
-	}
-	return false
 }

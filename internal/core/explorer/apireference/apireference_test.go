@@ -54,7 +54,7 @@ func TestBundleIsCompressedOnlyOnRequest(t *testing.T) {
 	const name = "swagger-ui-bundle.js"
 
 	plain := r.get(t, name, "Accept-Encoding", "gzip;q=0")
-	gzipped := r.get(t, name, "Accept-Encoding", "br, gzip")
+	gzipped := r.get(t, name, "Accept-Encoding", "br, gzip;q=0.5")
 	if plain.Header().Get("Content-Encoding") != "" || !strings.Contains(plain.Body.String(), "SwaggerUIBundle") {
 		t.Errorf("without gzip: got %v, want the plain script", plain.Header())
 	}
