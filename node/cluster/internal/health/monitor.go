@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -112,45 +111,24 @@ func (m *Monitor) Suspected() []wire.Ability {
 
 // Run samples the checks, and logs each fault when it begins and ends. It returns when the node closes.
 func (m *Monitor) Run() {
-	var logged Faults
+	log := faultLog{name: m.Name, event: m.Event}
 	m.Life.Repeat(SampleInterval, func() {
 		m.Storage.sample()
 		m.Replication.Sample()
 
 		// If the node's own clock check (clock.Watch) has a warning, it has logged that itself. So leave the clock's fault
 		// out, or it would be logged twice. The exception is a clock fault that this loop has logged already, as when the
-		// clock differed from the other nodes'. That must stay in the list, or logChanges would report a recovery.
+		// clock differed from the other nodes'. That must stay in the list, or the log would report a recovery.
+		behind := m.Backlog.Fault() != nil // also asked before the assessment, because the backlog can end meanwhile
 		faults := m.Assess().All()
-		if m.Clocks.Warning(AnyRole) != nil && !logged.Has(wire.AbilityClock) {
+		if m.Clocks.Warning(AnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })
 		}
 
 		if m.IsRemoved() { // the others refuse its calls, as they should, and it has logged its removal
 			return
 		}
-		m.logChanges(logged, faults)
-		logged = faults
+		onlyBehind := (behind || m.Backlog.Fault() != nil) && m.Storage.checkWritable() == nil
+		log.update(faults, onlyBehind, time.Now())
 	})
-}
-
-func (m *Monitor) logChanges(before, after Faults) {
-	for _, f := range after {
-		if !before.Has(f.Ability) {
-			m.Event(faultEvent(f), fmt.Sprintf("node %s is %s", m.Name, Describe(f)), "member", m.Name, "ability", f.Ability)
-		}
-	}
-
-	for _, f := range before {
-		if !after.Has(f.Ability) {
-			what := fmt.Sprintf("node %s has recovered (%s)", m.Name, f.Ability)
-			m.Event(event.NodeRecovered, what, "member", m.Name, "ability", f.Ability)
-		}
-	}
-}
-
-func faultEvent(fault wire.Sickness) event.Kind {
-	if fault.Fitness == wire.Unable {
-		return event.NodeUnable
-	}
-	return event.NodeImpaired
 }

@@ -1,0 +1,55 @@
+package health
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// catchUpPeriod is how long a follower may lack committed entries before that is an error. It is ordinary after a restart or a
+// burst of writes.
+const catchUpPeriod = time.Minute
+
+// faultLog logs each fault when it begins, when it becomes an error, and when it ends.
+type faultLog struct {
+	name  string // of this node
+	event event.Reporter
+
+	faults      Faults                // at the last update
+	errors      map[wire.Ability]bool // the faults among them that were logged as errors
+	behindSince time.Time             // zero unless the node was behind at the last update
+}
+
+// update logs what has changed. onlyBehind says that the store's fault is the lack of committed entries, and not its disk.
+func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
+	if !onlyBehind {
+		l.behindSince = time.Time{}
+	} else if l.behindSince.IsZero() {
+		l.behindSince = now
+	}
+	catchingUp := onlyBehind && now.Sub(l.behindSince) < catchUpPeriod
+
+	errors := map[wire.Ability]bool{}
+	for _, f := range faults {
+		isError := f.Fitness == wire.Unable && !(catchingUp && f.Ability == wire.AbilityStore)
+		what := fmt.Sprintf("node %s is %s", l.name, Describe(f))
+		switch {
+		case isError && !l.errors[f.Ability]:
+			l.event(event.NodeUnable, what, "member", l.name, "ability", f.Ability)
+		case !l.faults.Has(f.Ability):
+			l.event(event.NodeImpaired, what, "member", l.name, "ability", f.Ability)
+		}
+		errors[f.Ability] = isError || l.errors[f.Ability]
+	}
+
+	for _, f := range l.faults {
+		if !faults.Has(f.Ability) {
+			what := fmt.Sprintf("node %s has recovered (%s)", l.name, f.Ability)
+			l.event(event.NodeRecovered, what, "member", l.name, "ability", f.Ability)
+		}
+	}
+	l.faults = faults
+	l.errors = errors
+}

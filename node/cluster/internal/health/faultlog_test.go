@@ -1,0 +1,43 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestCatchingUpIsAnErrorOnlyIfItLasts(t *testing.T) {
+	t.Parallel()
+	store := Faults{NewFault(wire.AbilityStore, wire.Unable, "a reason")}
+	steps := []struct {
+		name       string
+		after      time.Duration
+		faults     Faults
+		onlyBehind bool
+		want       []event.Kind
+	}{
+		{"it falls behind", 0, store, true, []event.Kind{event.NodeImpaired}},
+		{"it catches up", time.Second, nil, false, []event.Kind{event.NodeRecovered}},
+		{"it falls behind again", time.Hour, store, true, []event.Kind{event.NodeImpaired}},
+		{"it is still behind", time.Second, store, true, nil},
+		{"it is stuck", catchUpPeriod, store, true, []event.Kind{event.NodeUnable}},
+		{"it is still stuck", time.Second, store, true, nil},
+		{"it recovers", time.Second, nil, false, []event.Kind{event.NodeRecovered}},
+		{"its disk is full", time.Second, store, false, []event.Kind{event.NodeUnable}},
+	}
+
+	var logged []event.Kind
+	log := faultLog{name: "n1", event: func(kind event.Kind, _ string, _ ...any) { logged = append(logged, kind) }}
+	now := time.Now()
+	for _, step := range steps {
+		logged = nil
+		now = now.Add(step.after)
+		log.update(step.faults, step.onlyBehind, now)
+		if !slices.Equal(logged, step.want) {
+			t.Errorf("%s: logged %q, want %q", step.name, logged, step.want)
+		}
+	}
+}
