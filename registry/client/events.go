@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/sleep"
@@ -15,6 +16,8 @@ type Follow struct {
 	// After is the Cursor of the last event that the caller already has. The zero Cursor begins with the
 	// first entry of the journal.
 	After wire.Cursor
+	// Before, if not 0, makes the call end before the entry with this position. It cannot be used with Live.
+	Before uint64
 	// Live makes the call go on with new events. Without it, the call ends at the end of the journal.
 	Live bool
 	// Seals makes the seals of the log appear among the events.
@@ -94,7 +97,15 @@ func (r *reader) read(ctx context.Context) error {
 		path = wire.SealsPath
 	}
 
-	ask := r.client.read(path(r.After, 0, r.Live))
+	limit := 0
+	if r.Before > 0 {
+		if r.After.Next >= r.Before {
+			return nil
+		}
+		limit = int(min(r.Before-r.After.Next, math.MaxInt32))
+	}
+
+	ask := r.client.read(path(r.After, limit, r.Live))
 	ask.accept = wire.TypeNDJSON
 	ask.live = r.Live
 	r.waits = ask.waits != nil
@@ -117,6 +128,10 @@ func (r *reader) event(line []byte) error {
 	if e.Position < r.After.Next {
 		return registry.Errorf(registry.Unverifiable, "the registry sent events out of order: position %d came after %d",
 			e.Position, r.After.Number())
+	}
+
+	if r.Before > 0 && e.Position >= r.Before { // the request's limit does not count the seals that it skips
+		return nil
 	}
 
 	if e.Cursor.Next != e.Position+1 { // a release without incarnations sends no Cursor

@@ -1,13 +1,20 @@
 package root
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // dcann watch keeps state for each list. A list on stdin has no name, so editing it must not lose a change to a
@@ -65,4 +72,35 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 		}
 		watch("-", alice).expect(program.ExitOK, "key three is new")
 	})
+}
+
+// dcann watch DID prints the same entries as a read of the whole journal, but fetches only those around the record's own.
+func TestWatchOfOneRecordSkipsTheJournal(t *testing.T) {
+	address, accreditation := devNode(t)
+	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
+	create := func() string { return p.mustRun("--proof-wait", "0", "passport", "create", "--rotation", p.file("a.pem")) }
+	create()
+	alice := create()
+	shop := p.mustRun("--proof-wait", "0", "org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient")
+	p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", shop)
+	p.mustRun("--proof-wait", "0", "passport", "update", "--key", p.file("a.pem"), "--grant-key", p.file("grant.pem"), alice)
+	p.mustRun("prove", create())
+
+	var fromStart atomic.Bool
+	forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(address)))
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == wire.PathEvents && !r.URL.Query().Has(wire.ParamAfter) {
+			fromStart.Store(true)
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+
+	for id, count := range map[string]int{alice: 2, shop: 2, unregisteredID: 0} {
+		got := p.mustRun("watch", "--until-now", "--registry", proxy.URL, id)
+		want := p.mustRun("watch", "--until-now", "--after", "0", id)
+		if got != want || strings.Count(got, id) != count || fromStart.Load() {
+			t.Errorf("%s: read from the start: %t; got\n%s\nwant %d entries:\n%s", id, fromStart.Load(), got, count, want)
+		}
+	}
 }

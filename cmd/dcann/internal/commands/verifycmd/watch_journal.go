@@ -2,6 +2,8 @@ package verifycmd
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
@@ -35,12 +37,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 			"providers and other countries")
 	}
 
-	follow := client.Follow{
-		After: from, Live: !opts.untilNow, Seals: opts.seals,
-		Disconnected: func(err error) { s.Say("connection lost, trying again: %v", err) },
-		Parted:       func(last wire.Cursor, why error) { parted(s, last, why) },
-	}
-	err = reg.Events(ctx, follow, func(e wire.Event) error {
+	show := func(e wire.Event) error {
 		id, wanted := known[e.Subject]
 		if len(known) > 0 && !wanted && e.Root == "" {
 			return nil
@@ -49,7 +46,18 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 			e.ID = id
 		}
 		return event(s, e)
-	})
+	}
+	if len(known) > 0 && from.Next == 0 && !opts.seals {
+		from, err = readPast(ctx, s, slices.Collect(maps.Values(known)), show)
+	}
+
+	if err == nil {
+		err = reg.Events(ctx, client.Follow{
+			After: from, Live: !opts.untilNow, Seals: opts.seals,
+			Disconnected: func(err error) { s.Say("connection lost, trying again: %v", err) },
+			Parted:       func(last wire.Cursor, why error) { parted(s, last, why) },
+		}, show)
+	}
 	if ctx.Err() != nil {
 		return nil // interrupted: the usual end of dcann watch
 	}
