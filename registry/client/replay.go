@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -14,8 +15,8 @@ import (
 // a registry claims. Otherwise a registry could slip a rotation key into its answer, and the holder would
 // sign it.
 //
-// entries has the operations as the registry sent them, one for each in the history. The error's kind is
-// Unverifiable if they break the rules, and Gone if the record was erased.
+// entries has the operations as the registry sent them, one for each in the history. In history, only the last operation that lists
+// a strand has its disclosure. The error's kind is Unverifiable if they break the rules, and Gone if the record was erased.
 func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.Replay, entries []wire.HistoryEntry, err error) {
 	about, err := c.Registry(ctx)
 	if err != nil {
@@ -52,7 +53,7 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 // network.
 func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.HistoryEntry) (*registry.Replay, error) {
 	history := registry.ReplayPast(id.Country(), policyOfStay(policy, id.Country(), entries))
-	for i, entry := range entries {
+	for i, entry := range withoutRepeatedDisclosures(entries) {
 		err := replay(history, id, entry)
 		if err == nil && entry.Arrival != "" {
 			err = arrive(history, entry, policyOfStay(policy, history.Lineage().LastMove().To, entries[i+1:]))
@@ -68,6 +69,27 @@ func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.Histor
 		return nil, registry.Errorf(registry.NotFound, "%s has no operations", id)
 	}
 	return history, nil
+}
+
+// withoutRepeatedDisclosures returns a copy of entries in which each disclosure stands only in the last entry that has it.
+//
+// A registry sends a public strand's disclosure with every operation that lists the strand. Parsing and tracking all these copies
+// would cost more than the signatures. A replay holds the same disclosures at its end without them.
+func withoutRepeatedDisclosures(entries []wire.HistoryEntry) []wire.HistoryEntry {
+	entries = slices.Clone(entries)
+	seen := map[string]bool{}
+	for i, entry := range slices.Backward(entries) {
+		parts := strings.SplitAfter(entry.Operation, "~") // the JWS, and then the disclosures
+		kept := []string{parts[0]}
+		for _, disclosure := range parts[1:] {
+			if !seen[disclosure] {
+				kept = append(kept, disclosure)
+			}
+			seen[disclosure] = true
+		}
+		entries[i].Operation = strings.Join(kept, "")
+	}
+	return entries
 }
 
 // replay verifies one operation and appends it to history.

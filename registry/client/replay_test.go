@@ -178,3 +178,48 @@ func TestReplayOfErasedRecordIsGone(t *testing.T) {
 		t.Errorf("got %v, want gone", err)
 	}
 }
+
+// A registry repeats a public strand's disclosure in each operation. The replay parses it once, and still holds a removed strand
+// that a recovery could bring back.
+func TestReplayParsesEachDisclosureOnce(t *testing.T) {
+	t.Parallel()
+	sheet, phone := testkit.Key(), testkit.Key()
+	provider := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
+	var strands []registry.Disclosure
+	for _, id := range []string{"kept", "removed"} {
+		d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: provider, Path: id, Visibility: registry.Granted})
+		if err != nil {
+			t.Fatal(err)
+		}
+		strands = append(strands, d)
+	}
+
+	h := &history{t: t}
+	for seq, listed := range [][]registry.Disclosure{strands, strands, strands[:1], strands[:1]} {
+		var digests []registry.Digest
+		var texts string
+		for _, d := range listed {
+			digests = append(digests, d.Digest)
+			texts += d.Text + "~"
+		}
+		content := registry.Content{Act: registry.Update, Record: passportOf(sheet, phone)}
+		if seq == 0 {
+			content.Act = registry.Create
+		}
+		content.Record.Strands = registry.PadStrands(digests)
+		h.add(phone, content)
+		h.page.Operations[seq].Operation += texts
+	}
+
+	replay, err := h.fetch()
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed := 0
+	for _, o := range replay.Operations() {
+		parsed += len(o.Operation.Disclosures)
+	}
+	if held := len(replay.Held()); parsed != 2 || held != 2 {
+		t.Errorf("parsed %d disclosures and holds %d, want 2 and 2", parsed, held)
+	}
+}
