@@ -274,6 +274,7 @@ whole_benchmarks() {
   scripts/bench.sh --table -s 100 -l 1 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 15
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 21
+  scripts/bench.sh --aged -n 2 "${tiny[@]}" 2>&1 | tail -n 8
   go test -tags e2e ./internal/e2e/programs -run '^$' -bench Customers -dcann "$kept/dcann" -customers 40 -phase 1s
   DCANN=$kept/dcann scripts/coalition.sh 4 80
   rm -rf "$kept"

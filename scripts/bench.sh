@@ -10,12 +10,13 @@
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure or compare; the default is
 #              all of them, but compare only with -c
+#   --aged     measure each lookup, page and everyday command with passports of 1 to -n operations (default 900), and 1 to 64 strands
 #   -n  passports in the large registry (default with --size 10000000, with --traffic 1000000)
 #   -s  passports in the small registry (default 100000). With --table, it is the one that is read; with --size, the
 #       smallest; and with --traffic that of the row growth
 #   -d  seconds that each measurement takes (default with --table 3; with --size 10; with --traffic 960, of which compare
 #       takes a hundredth for each round)
-#   -r  rounds (default 5; with --size 3); each figure is the median of them, but with --size the mean for creates
+#   -r  rounds (default 5; with --size and --aged 3); each figure is the median of them, but with --size the mean for creates
 #   -l  in the row failover: how often the leader is killed (default 5)
 #   -m  with --size or --traffic: the node's memory limit in MiB, which needs root; 0: none. With --size, the default is a
 #       fifth of its state, but at least 512; below a million passports it is 2048
@@ -41,6 +42,7 @@ case ${1:-} in
   --table) kind=table duration=3 ;;
   --size) kind=size duration=10 n=10000000 rounds=3 ;;
   --traffic) kind=traffic duration=960 ;;
+  --aged) kind=aged duration=0 n=900 rounds=3 ;;
   *) usage ;;
 esac
 shift
