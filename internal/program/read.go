@@ -2,15 +2,20 @@ package program
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -46,14 +51,19 @@ func (s *Session) ReadWritten(path string, limit int, v any) error {
 	if err != nil {
 		return Usage(err)
 	}
-	if line := saved.Guessed(); line > 0 {
-		s.Say("WARNING: line %d of %s is not UTF-8, and is read as Windows-1252: check its letters", line, path)
-	}
+	s.WarnOfGuess(saved, path)
 
 	if err := input.Unmarshal(text, v); err != nil {
 		return Usagef("%s: %w", path, err)
 	}
 	return nil
+}
+
+// WarnOfGuess names the encoding of a file that was read, if the reader had to guess it.
+func (s *Session) WarnOfGuess(saved *input.Reader, path string) {
+	if line := saved.Guessed(); line > 0 {
+		s.Say("WARNING: line %d of %s is not UTF-8, and is read as Windows-1252: check its letters", line, path)
+	}
 }
 
 // ReadAtMost reads a file whose exact bytes count. Its errors are usage errors.
@@ -76,6 +86,45 @@ func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
 		return nil, Usage(err)
 	}
 	return text, nil
+}
+
+// MaxGrantFile is the size in bytes of the largest file of a grant. The file also has the grant's successors.
+const MaxGrantFile = 1 << 20
+
+// ReadBundleOrGrant is ReadText for a proof bundle or the file of a grant. The path - means standard input. Only a bundle may be
+// long, so the rest of a long text is read only if it begins with a whole page.
+func (s *Session) ReadBundleOrGrant(ctx context.Context, path string) ([]byte, error) {
+	source := s.Stdin
+	name := "standard input"
+	if path != "-" {
+		f, err := hostfs.Open(path)
+		if err != nil {
+			return nil, Usage(err)
+		}
+		defer f.Close()
+		source = f
+		name = path
+	}
+	return unlessDone(ctx, func() ([]byte, error) { return usage(readBundleOrGrant(source, name)) })
+}
+
+func readBundleOrGrant(source io.Reader, name string) ([]byte, error) {
+	var saved bytes.Buffer
+	start, err := io.ReadAll(io.LimitReader(input.NewReader(io.TeeReader(source, &saved)), 2*proof.MaxBundle))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+
+	if len(start) <= MaxGrantFile {
+		return input.Text(saved.Bytes(), name)
+	}
+
+	page, err := jsontext.NewDecoder(bytes.NewBuffer(input.PlainSpaces(start))).ReadValue()
+	if err != nil || page.Kind() != '{' {
+		return nil, fmt.Errorf("%s is too long for a grant, which has at most %d bytes, and does not begin with a whole page "+
+			"of a bundle", name, grant.MaxText)
+	}
+	return input.NewReader(io.MultiReader(&saved, source)).ReadAll(name, proof.MaxPagesBytes)
 }
 
 // signedText finds a compact JWS, also in quotes or in the output of -o json.

@@ -26,9 +26,6 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 		"Windows-1252":       charmap.Windows1252,
 		"UTF-16LE with mark": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16BE with mark": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		"UTF-16LE":           unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
-		"UTF-16BE":           unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
-		"UTF-32LE with mark": utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
 	}
 
 	for name, saved := range tests {
@@ -54,6 +51,39 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	}
 }
 
+// Excel saves "CSV" as Windows-1252 without a mark, so the first letter that shows the encoding can come late. A library that
+// decides by the first kilobyte, such as charset.NewReader, misreads one of these two lists.
+func TestReaderReadsLateUmlautInExcelCSV(t *testing.T) {
+	t.Parallel()
+	rows := "name;city\r\n" + strings.Repeat("Smith;Leeds\r\n", 500)
+	for last, wantGuessed := range map[string]int{"M\xfcller;K\xf6ln": 502, "Müller;Köln": 0} {
+		r := NewReader(strings.NewReader(rows + last))
+		got, err := r.ReadAll("customers.csv", 1<<20)
+		if err != nil || !bytes.HasSuffix(got, []byte("\nMüller;Köln")) || r.Guessed() != wantGuessed {
+			t.Errorf("%q: got the error %v, and a guess at line %d; want Müller, and %d", last, err, r.Guessed(), wantGuessed)
+		}
+	}
+}
+
+func TestReaderRefusesUTF32AndUnmarkedUTF16(t *testing.T) {
+	t.Parallel()
+	for name, saved := range map[string]encoding.Encoding{
+		"UTF-16LE":           unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
+		"UTF-16BE":           unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		"UTF-32LE with mark": utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
+		"UTF-32BE with mark": utf32.UTF32(utf32.BigEndian, utf32.UseBOM),
+	} {
+		file, err := saved.NewEncoder().Bytes([]byte("name;price\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		const want = "f: line 1 has a zero byte, as in UTF-32 or in UTF-16 without a byte order mark: save the file as UTF-8"
+		if got, err := Text(file, "f"); err == nil || err.Error() != want {
+			t.Errorf("%s: got %q, %v, want %q", name, got, err, want)
+		}
+	}
+}
+
 func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	t.Parallel()
 
@@ -63,6 +93,7 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 		"a":                              "a",
 		"\xef\xbb\xbf":                   "",
 		"\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb",
+		"%PDF":                           "%PDF",
 		"a\xe9":                          "aé",
 	}
 
@@ -82,7 +113,7 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	}
 
 	for saved, want := range binaries {
-		got, err := Text([]byte(saved), "f")
+		got, err := NewReader(iotest.OneByteReader(strings.NewReader(saved))).ReadAll("f", 100) // as from a slow pipe
 		_, isNotText := errors.AsType[NotText](err)
 		if !isNotText || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %q, %v, want a NotText error that starts with %q", saved, got, err, want)
@@ -109,10 +140,10 @@ func TestReaderReturnsPipedLineWithoutWaiting(t *testing.T) {
 	t.Parallel()
 	r, w := io.Pipe()
 	defer w.Close()
-	go io.WriteString(w, "a\r")
+	go io.WriteString(w, "ab\r")
 	line := make([]byte, 10)
-	if n, err := NewReader(r).Read(line); string(line[:n]) != "a\n" || err != nil {
-		t.Errorf("Read = %q, %v, want %q", line[:n], err, "a\n")
+	if n, err := NewReader(r).Read(line); string(line[:n]) != "ab\n" || err != nil {
+		t.Errorf("Read = %q, %v, want %q", line[:n], err, "ab\n")
 	}
 }
 

@@ -23,13 +23,18 @@ func Configure(a *program.Session, flags *pflag.FlagSet) error {
 	if err != nil {
 		return err
 	}
-	if path := flags.Lookup("config").Value.String(); path != "" {
-		err = SetFromFile(flags, path)
+	path := flags.Lookup("config").Value.String()
+	var saved *input.Reader
+	if path != "" {
+		saved, err = setFromFile(flags, path)
 	}
 
 	// The warnings below are the first lines of a server's log. Other commands read the same settings, and have no log.
 	if _, isServer := a.Stderr.(*LogQueue); isServer && err == nil {
 		a.LogsJSON = flags.Lookup("log-format").Value.String() == "json"
+	}
+	if saved != nil {
+		a.WarnOfGuess(saved, path)
 	}
 	warnOfUnknown(a, flags)
 	a.WarnOfValues(flags)
@@ -55,12 +60,20 @@ func setFromEnv(a *program.Session, flags *pflag.FlagSet) error {
 
 // SetFromFile sets the flags that have no value yet from a YAML file.
 func SetFromFile(flags *pflag.FlagSet, path string) error {
+	_, err := setFromFile(flags, path)
+	return err
+}
+
+// setFromFile also returns the reader that has read the file, if the file could be opened.
+func setFromFile(flags *pflag.FlagSet, path string) (*input.Reader, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return program.Usage(fmt.Errorf("--config: %w", err))
+		return nil, program.Usage(fmt.Errorf("--config: %w", err))
 	}
 	defer f.Close()
-	return SetFromYAML(flags, f, path)
+
+	saved := input.NewReader(f)
+	return saved, SetFromYAML(flags, saved, path)
 }
 
 // SetFromYAML does the work of SetFromFile with the text of the file. Relative paths in it start at the

@@ -2,8 +2,12 @@ package process
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/program"
 )
@@ -40,6 +44,27 @@ func TestSettingsAreOneDocument(t *testing.T) {
 		var usage program.UsageError
 		if !errors.As(err, &usage) || !strings.Contains(err.Error(), wantError) {
 			t.Errorf("%.40q: got %v: expected a usage error with %q", text, err, wantError)
+		}
+	}
+}
+
+// Notepad saves "ANSI" as Windows-1252.
+func TestGuessedEncodingOfSettingsIsNamed(t *testing.T) {
+	t.Parallel()
+	for text, wantWarning := range map[string]bool{"# ours\nname: M\xfcller\n": true, "# ours\nname: Müller\n": false} {
+		path := filepath.Join(t.TempDir(), "node.yaml")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+		flags.String("config", path, "")
+		name := flags.String("name", "", "")
+
+		var said strings.Builder
+		err := Configure(&program.Session{Stderr: &said}, flags)
+		warned := strings.Contains(said.String(), "line 2 of "+path+" is not UTF-8, and is read as Windows-1252")
+		if err != nil || *name != "Müller" || warned != wantWarning {
+			t.Errorf("%q: got %q, the error %v and the messages %q", text, *name, err, said.String())
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 		"BOM and CRLF":       "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),
 		"CR":                 strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-16":             inUTF16("\ufeff"+text, binary.LittleEndian),
-		"UTF-16, big-endian": inUTF16(text, binary.BigEndian),
+		"UTF-16, big-endian": inUTF16("\ufeff"+text, binary.BigEndian),
 		"capitals":           strings.ToUpper(example.line()),
 		"no-break spaces":    strings.ReplaceAll(text, " ", "\u00a0"),
 		"in columns":         columns + id,

@@ -82,7 +82,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 // meanwhile, its successor is added to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
-	saved, err := program.ReadText(file, 1<<20)
+	saved, err := program.ReadText(file, program.MaxGrantFile)
 	if err != nil {
 		return err
 	}

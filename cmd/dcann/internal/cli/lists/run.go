@@ -79,7 +79,7 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 		return err
 	}
 
-	if r.csv != nil && l.Table != nil && l.Table.Guessed() > 0 {
+	if l.Table != nil && l.Table.Guessed() > 0 {
 		s.Say("%s is not UTF-8 (line %d), and was read as Windows-1252: if letters are wrong, save it as CSV UTF-8",
 			l.Name, l.Table.Guessed())
 	}

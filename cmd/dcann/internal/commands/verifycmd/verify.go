@@ -187,13 +187,10 @@ func checkAgreement(a, b verified) error {
 // readBundleOrGrant reads an argument, and returns either a bundle or a grant.
 func readBundleOrGrant(s *program.Session, arg string) (_ *proof.Bundle, _ *grant.Grant, err error) {
 	var text []byte
-	switch token := input.Token(arg); {
-	case arg == "-":
-		text, err = s.ReadStdin(s.Command.Context(), "standard input", proof.MaxPagesBytes)
-	case strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token:
+	if token := input.Token(arg); strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token {
 		text = []byte(token)
-	default:
-		text, err = program.ReadText(arg, proof.MaxPagesBytes)
+	} else {
+		text, err = s.ReadBundleOrGrant(s.Command.Context(), arg)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -205,6 +202,9 @@ func readBundleOrGrant(s *program.Session, arg string) (_ *proof.Bundle, _ *gran
 	b, notBundle := proof.ParsePages(text)
 	if notBundle == nil {
 		return b, nil, nil
+	}
+	if len(text) > program.MaxGrantFile {
+		return nil, nil, notBundle
 	}
 
 	signed := program.LastSigned(string(text))
