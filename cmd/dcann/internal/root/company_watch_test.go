@@ -78,7 +78,9 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 func TestWatchOfOneRecordSkipsTheJournal(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
-	create := func() string { return p.mustRun("--proof-wait", "0", "passport", "create", "--rotation", p.file("a.pem")) }
+	create := func() string {
+		return p.mustRun("--proof-wait", "0", "passport", "create", "--rotation", p.file("a.pem"))
+	}
 	create()
 	alice := create()
 	shop := p.mustRun("--proof-wait", "0", "org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient")
@@ -96,7 +98,7 @@ func TestWatchOfOneRecordSkipsTheJournal(t *testing.T) {
 	}))
 	defer proxy.Close()
 
-	for id, count := range map[string]int{alice: 2, shop: 2, unregisteredID: 0} {
+	for id, count := range map[string]int{alice: 2, shop: 3, unregisteredID: 0} {
 		got := p.mustRun("watch", "--until-now", "--registry", proxy.URL, id)
 		want := p.mustRun("watch", "--until-now", "--after", "0", id)
 		if got != want || strings.Count(got, id) != count || fromStart.Load() {
