@@ -74,7 +74,8 @@ func asserts(k *registry.Key) bool {
 }
 
 func verificationMethod(owner registry.ID, k *registry.Key) wire.VerificationMethod {
-	method := wire.VerificationMethod{ID: fragmentURL(owner, k.ID), Type: "Multikey", Controller: owner, PublicKeyMultibase: string(k.Key)}
+	method := wire.VerificationMethod{ID: fragmentURL(owner, k.ID), Type: "Multikey", Controller: owner,
+		PublicKeyMultibase: string(k.Key)}
 	if k.Retired != nil { // W3C Controlled Identifiers 1.0, section 2.2
 		method.Revoked = secondOf(registry.Millis(*k.Retired * 1000)) // from Unix seconds
 	}

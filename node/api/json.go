@@ -18,8 +18,8 @@ func appendJSON(dst []byte, body any) []byte {
 	return out.Bytes()
 }
 
-// The other functions in this file write JSON without reflection. A batch renders a record for each line, which takes 0.4 µs with
-// them, and 3.5 µs with the encoder. The tests compare both outputs.
+// The other functions in this file write JSON without reflection. A batch renders a record for each line, which takes 0.4 µs
+// with them, and 3.5 µs with the encoder. The tests compare both outputs.
 
 // appendString writes s as a JSON string. Like the encoder of wire, it escapes only what must be escaped.
 func appendString[T ~string](dst []byte, s T) []byte {

@@ -116,7 +116,8 @@ func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	if y == nil {
 		return jwk{ID: id, Use: "sig", Type: "OKP", Curve: "Ed25519", X: encode(x)}, nil // RFC 8037
 	}
-	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil // RFC 7518, 6.2
+	// RFC 7518, section 6.2
+	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil
 }
 
 // coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. The key was validated when its

@@ -15,8 +15,8 @@ import (
 // a registry claims. Otherwise a registry could slip a rotation key into its answer, and the holder would
 // sign it.
 //
-// entries has the operations as the registry sent them, one for each in the history. In history, only the last operation that lists
-// a strand has its disclosure. The error's kind is Unverifiable if they break the rules, and Gone if the record was erased.
+// entries has the operations as the registry sent them, one for each in the history. In history, only the last operation that
+// lists a strand has its disclosure. The error's kind is Unverifiable if they break the rules, and Gone if the record was erased.
 func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.Replay, entries []wire.HistoryEntry, err error) {
 	about, err := c.Registry(ctx)
 	if err != nil {

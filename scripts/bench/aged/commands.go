@@ -25,7 +25,7 @@ func (s *site) commandJobs() []job {
 	}
 }
 
-// commandJob runs the lines with the passport's own wallet directory. Its cost is the commands' mean CPU time, without the servers'.
+// commandJob runs the lines with the passport's own wallet directory. Its cost is the commands' own mean CPU time.
 func (s *site) commandJob(name string, lines ...string) job {
 	return job{"dcann " + name, func(ctx context.Context, p *passport) (total time.Duration, err error) {
 		for _, line := range lines {

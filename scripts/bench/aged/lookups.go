@@ -92,7 +92,8 @@ func (s *site) requestCost(ctx context.Context, visitor *http.Client, url, body 
 // compression, which would cost more than some lookups.
 func newVisitor(number int) *http.Client {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+number))}}
-	return &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableCompression: true}, Timeout: time.Minute}
+	transport := &http.Transport{DialContext: dialer.DialContext, DisableCompression: true}
+	return &http.Client{Transport: transport, Timeout: time.Minute}
 }
 
 // send reads a whole response. Any status other than 200 is an error.

@@ -114,8 +114,8 @@ func (s *site) register(ctx context.Context, c *client.Client, p *passport) erro
 
 func (s *site) newStrands(count int) (strands []registry.Disclosure, err error) {
 	for i := range count {
-		strand, err := registry.NewDisclosure(registry.Strand{ID: fmt.Sprint("s", i), Provider: s.provider, Path: fmt.Sprint("s/", i),
-			Visibility: registry.Public, Class: []string{dpv.PersonalDataPrefix + strandClass}})
+		strand, err := registry.NewDisclosure(registry.Strand{ID: fmt.Sprint("s", i), Provider: s.provider,
+			Path: fmt.Sprint("s/", i), Visibility: registry.Public, Class: []string{dpv.PersonalDataPrefix + strandClass}})
 		if err != nil {
 			return nil, err
 		}
@@ -132,7 +132,8 @@ func (s *site) accept(ctx context.Context, c *client.Client, id registry.ID, str
 
 	accepted := true
 	for _, strand := range strands {
-		content := registry.AcceptanceContent{Iss: s.provider, Sub: id, Strand: strand.Digest, Accepted: &accepted, Iat: time.Now().Unix()}
+		content := registry.AcceptanceContent{Iss: s.provider, Sub: id, Strand: strand.Digest, Accepted: &accepted,
+			Iat: time.Now().Unix()}
 		statement, err := content.Sign(key, "sign")
 		if err != nil {
 			return err

@@ -83,7 +83,8 @@ func TestWatchOfOneRecordSkipsTheJournal(t *testing.T) {
 	}
 	create()
 	alice := create()
-	shop := p.mustRun("--proof-wait", "0", "org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient")
+	shop := p.mustRun("--proof-wait", "0", "org", "create", "--rotation", p.file("org.pem"), "--name", "Shop",
+		"--role", "recipient")
 	p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", shop)
 	p.mustRun("--proof-wait", "0", "passport", "update", "--key", p.file("a.pem"), "--grant-key", p.file("grant.pem"), alice)
 	p.mustRun("prove", create())

@@ -25,8 +25,9 @@ type span struct{ first, last uint64 }
 // errUnlisted means that a record has entries whose positions its history does not give.
 var errUnlisted = errors.New("the record has moved")
 
-// readPast calls show with the published entries of the records, and with some others. It returns the cursor at which the caller goes
-// on. That is the start, if the entries cannot be located: for a passport that has moved or was erased, or without a published log.
+// readPast calls show with the published entries of the records, and with some others. It returns the cursor at which the
+// caller goes on. That is the start, if the entries cannot be located: for a passport that has moved or was erased, or without
+// a published log.
 func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
 	// The histories must have all entries before the checkpoint, whichever node responds.
 	reg, err := s.Network().ClientThatReads(wire.Linearizable)
