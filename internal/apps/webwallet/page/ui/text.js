@@ -4,7 +4,7 @@ import english from '../texts/en.js'
 
 /** @typedef {Record<string, string | { one: string, other: string }>} Texts */
 
-/** Each language, by its own name. docs/apps/wallet.md says how to add one. */
+/** Each language, by its own name. The browser wallet's DESIGN.md says how to add one. */
 export const languages = { en: 'English', de: 'Deutsch' }
 
 const settings = new Store('settings')
