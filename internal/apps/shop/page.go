@@ -89,7 +89,7 @@ func (p Page) Summary() string {
 type view struct {
 	Page
 	Name, Message string
-	Retry         bool
+	Retry         string // the label of the button after a temporary error
 	Products      map[string]float64
 	Spent         []spending // largest first
 	Total         float64
@@ -126,7 +126,12 @@ func (p Page) message() string {
 
 func viewOf(p Page) view {
 	v := view{Page: p, Name: Name, Products: products, Message: p.message()}
-	v.Retry = p.Status() == http.StatusServiceUnavailable
+	if p.Status() == http.StatusServiceUnavailable {
+		v.Retry = "Try again"
+		if p.Step == Buying {
+			v.Retry = "Check your purchases" // the purchase may have been saved
+		}
+	}
 
 	sums := map[string]float64{}
 	for _, purchase := range p.Purchases {

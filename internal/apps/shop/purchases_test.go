@@ -127,12 +127,12 @@ func TestBuyGivesUpOnStalledVault(t *testing.T) {
 	c.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-resume }))
 
 	began := time.Now()
-	c.visit("POST", "/buy", "may not have been saved", "Try again")
+	c.visit("POST", "/buy", "may not have been saved", ">Check your purchases</a>")
 	if waited := time.Since(began); waited > time.Minute {
 		t.Errorf("Buy waited for %v: expected the shop's own timeout to end that", waited)
 	}
 	if again := c.visit("GET", "/buy"); again.Header().Get("Location") != "/" {
-		t.Errorf("Try again gives %d %s: expected the home page", again.Code, again.Body)
+		t.Errorf("the button gives %d %s: expected the home page", again.Code, again.Body)
 	}
 }
 

@@ -78,7 +78,7 @@ func (s *Shop) Handler() http.Handler {
 		})
 	}
 
-	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // "Try again" after a failed purchase
+	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // the button after a failed purchase
 	s.offer(mux)
 	return caching.OffByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
