@@ -85,6 +85,6 @@ test('every key in the browser journeys has an English text', async () => {
 
 test('the review tells a renewed grant from a newly given one', async () => {
   await loadMoreTexts()
-  match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · approved /)
-  match(reviewed({ content: { iat: 1, exp: 2, replaces: 'old' } }, 'Purchases'), /^Purchases · renewed or moved /)
+  match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · Approved /)
+  match(reviewed({ content: { iat: 1, exp: 2, replaces: 'old' } }, 'Purchases'), /^Purchases · Renewed or moved /)
 })
