@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -45,6 +46,35 @@ func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
 	skew.Store(int64(2 * resolver.DefaultRefresh))
 	expectPage(t, explore(s, "record?id="+string(passport)),
 		"We can't reach the registry of XA", "It is recent.", "Operation 0", "!can't get a current proof")
+}
+
+// A page has five seconds, so a search at a slow registry cannot send its requests one after another.
+func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
+	const requests = 4 // for a domain and for a name, among the accredited organisations and among all
+	var arrived atomic.Int32
+	allArrived := make(chan struct{})
+
+	r := rogue.New()
+	sealed := r.Seal()
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Show(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if request.URL.Path != wire.PathOrganisations {
+			sealed.ServeHTTP(w, request)
+			return
+		}
+		if arrived.Add(1) == requests {
+			close(allArrived)
+		}
+		select {
+		case <-allArrived:
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, `{"organisations":[]}`)
+		case <-request.Context().Done():
+		}
+	}))
+
+	expectPage(t, explore(resolverOf(t, r, node.URL), "record?id=shop.example"), "No results")
 }
 
 func TestExplorerFetchesLongHistoryOnce(t *testing.T) {

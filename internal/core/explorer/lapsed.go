@@ -2,6 +2,9 @@ package explorer
 
 import (
 	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/core/protocols/decline"
 	"github.com/dcann/dcann/registry"
@@ -26,27 +29,31 @@ func hasLapsed(s *wire.Standing) bool {
 }
 
 // scanLapsed returns the lapsed organisations that have a visitor's text as their name, domain or LEI.
-func scanLapsed(ctx context.Context, node *client.Client, typed string) (found []wire.Record, _ error) {
+func scanLapsed(ctx context.Context, node *client.Client, typed string) ([]wire.Record, error) {
 	if typed == "" {
 		return nil, nil
 	}
 
-	// A node sorts by name, so the exact matches of a name come first.
-	for _, q := range append(exactQueries(typed), wire.OrganisationQuery{Name: typed}) {
+	queries := append(exactQueries(typed), wire.OrganisationQuery{Name: typed}) // a node lists a name's exact matches first
+	found := make([][]wire.Record, len(queries))
+	var requests errgroup.Group
+	for i, q := range queries {
 		q.Status = ""
 		q.Limit = lapsedCandidates
-		page, err := node.Organisations(ctx, q)
-		if err != nil {
-			return nil, err
-		}
-
-		for _, o := range page.Organisations {
-			if hasLapsed(o.Organisation) && (q.Name == "" || hasName(o, typed)) {
-				found = append(found, o)
+		requests.Go(func() error {
+			page, err := node.Organisations(ctx, q)
+			if err != nil {
+				return err
 			}
-		}
+			found[i] = slices.DeleteFunc(page.Organisations, func(o wire.Record) bool {
+				return !hasLapsed(o.Organisation) || q.Name != "" && !hasName(o, typed)
+			})
+			return nil
+		})
 	}
-	return found, nil
+
+	err := requests.Wait()
+	return slices.Concat(found...), err
 }
 
 func hasName(o wire.Record, name string) bool {

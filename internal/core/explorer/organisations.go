@@ -119,19 +119,23 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 	q.Status = registry.OrgActive
 	var exact, listed wire.OrganisationPage
 	var lapsed []wire.Record
-	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
+	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) error {
+		var scans errgroup.Group // side by side, because the registry may be slow or far away
 		if q.After == "" {
-			exact, err = e.scanExact(ctx, node, q.Name)
-			if err != nil {
+			scans.Go(func() (err error) {
+				exact, err = e.scanExact(ctx, node, q.Name)
 				return err
-			}
-			lapsed, err = scanLapsed(ctx, node, q.Name)
-			if err != nil {
+			})
+			scans.Go(func() (err error) {
+				lapsed, err = scanLapsed(ctx, node, q.Name)
 				return err
-			}
+			})
 		}
-		listed, err = e.scanByName(ctx, node, q)
-		return err
+		scans.Go(func() (err error) {
+			listed, err = e.scanByName(ctx, node, q)
+			return err
+		})
+		return scans.Wait()
 	})
 	if err != nil {
 		return l, err
