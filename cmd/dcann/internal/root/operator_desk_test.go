@@ -23,6 +23,7 @@ func TestDeskRefusesFormFromBeforeAnotherDecision(t *testing.T) {
 		page, stale := fillIn(t, link, id, "approved", "looks fine")
 		_, form := fillIn(t, link, id, "declined", "suspect-forgery")
 		browse(t, page, form, 200, "Declined (1)")
+		browse(t, page, form, 200, "Declined (1)") // a double click
 		got := browse(t, page, stale, 409, "Another decision was saved")
 		browse(t, link+"decisions.json", nil, 200, `"declined"`)
 

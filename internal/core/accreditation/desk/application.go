@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/mail"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/internal/core/accreditation"
@@ -141,23 +142,41 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 		return show(w, http.StatusOK, "application", v.Name, v)
 	}
 
+	var epoch uint64
+	if v.Owner == newOwner && v.Asked.MayBeSold() {
+		epoch = v.Standing.Epoch + 1
+	}
+	decision := v.Asked.Decide(verdict, epoch, v.Warnings())
+	if v.hasSaved(decision) { // the form was sent twice
+		return showSaved(w, v.ID)
+	}
+
 	v.Problem = cmp.Or(v.staleness(r.FormValue("read")), v.refuse(verdict, r.PostForm))
 	if v.Problem != "" {
 		return show(w, http.StatusConflict, "application", v.Name, v)
 	}
 
-	var epoch uint64
-	if v.Owner == newOwner && v.Asked.MayBeSold() {
-		epoch = v.Standing.Epoch + 1
-	}
-	n := note{Decision: v.Asked.Decide(verdict, epoch, v.Warnings()), Head: v.Head, At: d.now(), Uses: v.Uses}
+	n := note{Decision: decision, Head: v.Head, At: d.now(), Uses: v.Uses}
 	n.Note = text
 	n.Contact = v.Check.Contact
 	if err := d.notes.add(v.ID, n, len(v.Notes)); err != nil {
 		return showUnsaved(w, r, err)
 	}
+	return showSaved(w, v.ID)
+}
 
-	w.Header().Set("Location", "./?saved="+string(v.ID))
+// hasSaved reports whether the newest note has this decision on the application as it is now, with the typed text.
+func (v view) hasSaved(d accreditation.Decision) bool {
+	if len(v.Notes) == 0 {
+		return false
+	}
+	last := v.Notes[0]
+	return last.about(&v.Entry) && last.Verdict == d.Verdict && last.Epoch == d.Epoch && last.Note == v.Typed &&
+		slices.Equal(last.Warnings, d.Warnings)
+}
+
+func showSaved(w http.ResponseWriter, id registry.ID) error {
+	w.Header().Set("Location", "./?saved="+string(id))
 	w.WriteHeader(http.StatusSeeOther)
 	return nil
 }
