@@ -34,8 +34,9 @@ var lookups = []lookup{
 	{name: "explorer, oldest operations", path: "/explorer/record?id=$DID&before=1"},
 }
 
-// errBudget is the error for the status 429. The explorer has a budget also for loopback clients.
-var errBudget = errors.New("over the server's budget")
+// errBusy is the error for the statuses 429 and 503. The explorer has a budget also for loopback clients, and a resolver on a busy
+// machine can miss its deadline.
+var errBusy = errors.New("the server is busy")
 
 func (s *site) lookupJobs() (jobs []job) {
 	now := time.Now().Add(time.Second).UTC().Format(time.RFC3339)
@@ -61,6 +62,7 @@ func (s *site) requestCost(ctx context.Context, visitor *http.Client, url, body 
 		method = http.MethodPost
 	}
 
+	giveUp := time.Now().Add(time.Minute)
 	var total, count time.Duration
 	for total < enough {
 		before, err := s.serversTime()
@@ -69,7 +71,7 @@ func (s *site) requestCost(ctx context.Context, visitor *http.Client, url, body 
 		}
 
 		err = send(ctx, visitor, method, url, body)
-		if errors.Is(err, errBudget) {
+		if errors.Is(err, errBusy) && time.Now().Before(giveUp) {
 			time.Sleep(200 * time.Millisecond)
 			continue
 		}
@@ -115,8 +117,8 @@ func send(ctx context.Context, c *http.Client, method, url, body string) error {
 	switch {
 	case err != nil:
 		return err
-	case response.StatusCode == http.StatusTooManyRequests:
-		return errBudget
+	case response.StatusCode == http.StatusTooManyRequests, response.StatusCode == http.StatusServiceUnavailable:
+		return fmt.Errorf("%s %s: %w: %.300s", method, url, errBusy, text)
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s %s: %s: %.300s", method, url, response.Status, text)
 	}
