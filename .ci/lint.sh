@@ -23,18 +23,18 @@ whole_lint() {
   lint_python
   scripts/noble/bundle.sh --check || fail 'run scripts/noble/bundle.sh'
   lint_go
-  files '*.go' | xargs go run ./internal/repocheck/hiddenstmt
+  files '*.go' | xargs go run ./scripts/repocheck/hiddenstmt
   go -C scripts/release build -o "$work/typecheck" ./typecheck
   "$work/typecheck" ./cmd/dcann windows/amd64 windows/arm64 darwin/amd64 linux/arm64
   "$work/typecheck" -tests ./... darwin/arm64 # the README's two commands on a Mac
 }
 
-# eslint and Prettier see every new file. tsc sees those that are no tests; what is in scripts/interop and internal/e2e is tests.
+# eslint and Prettier see every new file. tsc sees those that are no tests; what is in scripts/interop and scripts/e2e is tests.
 # Nor does it see the recipes, whose libraries the reader installs.
 lint_javascript() {
   local all source found
   mapfile -t all < <(new_files '*.js' '*.mjs' ':!*.min.js')
-  mapfile -t source < <(new_files '*.js' '*.mjs' | grep -vP '(^|/)test(data)?/|\.test\.m?js$|^(scripts/interop|internal/e2e|docs/recipes)/')
+  mapfile -t source < <(new_files '*.js' '*.mjs' | grep -vP '(^|/)test(data)?/|\.test\.m?js$|^(scripts/interop|scripts/e2e|docs/recipes)/')
   .ci/lint/node_modules/.bin/eslint --config .ci/lint/eslint.config.js --max-warnings 0 "${all[@]}"
   .ci/lint/node_modules/.bin/prettier --config .prettierrc.json --check "${all[@]}" ||
     fail 'run .ci/lint/node_modules/.bin/prettier --write on these files'
@@ -50,7 +50,7 @@ lint_javascript() {
 # flake8 sees every new file, and mypy the library and the recipes. These are Debian's, since they must find Debian's libraries.
 # Django has to be configured before its parts are imported.
 lint_python() {
-  new_files '*.py' | xargs /usr/bin/flake8 --max-line-length 130 --per-file-ignores internal/e2e/logins/shop.py:E402
+  new_files '*.py' | xargs /usr/bin/flake8 --max-line-length 130 --per-file-ignores scripts/e2e/logins/shop.py:E402
   /usr/bin/mypy --cache-dir "$work/mypy" --strict registry/client/python/dcann
   new_files 'docs/recipes/*.py' |
     MYPYPATH=registry/client/python xargs /usr/bin/mypy --cache-dir "$work/mypy" --check-untyped-defs --disallow-incomplete-defs

@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export CGO_ENABLED=0
 
 # The tests of this package read the whole tree, so each change gets them.
-repository_tests=./internal/repocheck
+repository_tests=./scripts/repocheck
 
 fail() {
   echo "$1" >&2

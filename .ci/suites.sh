@@ -11,15 +11,15 @@ go_test() {
     "${prefix[@]}" go test -json -count 1 -timeout 60m "$@"
 }
 
-# suite NAME [FLAG...] runs the tests in internal/e2e/NAME.
-suite() { SEED=$seed go_test -tags e2e "./internal/e2e/$1/..." -skip "$harness_tests" "${@:2}"; }
+# suite NAME [FLAG...] runs the tests in scripts/e2e/NAME.
+suite() { SEED=$seed go_test -tags e2e "./scripts/e2e/$1/..." -skip "$harness_tests" "${@:2}"; }
 
 # scenes NAME TEST[/SUBTEST]... runs some tests of a suite. It fails for a name that no test has any more.
 scenes() {
   local test
   suite "$1" -run "$(printf '^%s$\n' "${@:2}" | sed 's,/,$/^,' | paste -sd '|')"
   for test in "${@:2}"; do
-    grep -F "\"Test\":\"$test\"" "$results" | grep '"Action":"pass"' >/dev/null || fail "internal/e2e/$1 has no test $test"
+    grep -F "\"Test\":\"$test\"" "$results" | grep '"Action":"pass"' >/dev/null || fail "scripts/e2e/$1 has no test $test"
   done
 }
 
@@ -95,7 +95,7 @@ slow_under_race=(
 # whose tests run all commands.
 short_race() {
   local packages slow shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
-  mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/e2e' ':!internal/testkit' |
+  mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!scripts/e2e' ':!internal/testkit' |
     xargs grep -lE "$shares" | xargs dirname | sort -u)
   slow=$(printf '%s\n' "${slow_under_race[@]}" | paste -sd '|')
 
@@ -105,7 +105,7 @@ short_race() {
 
 whole_race() {
   race ./...
-  CGO_ENABLED=1 go build -o /dev/null ./registry/state # a plain go build has Pebble's zstd in C
+  CGO_ENABLED=1 go build -o /dev/null ./node/state # a plain go build has Pebble's zstd in C
 }
 
 # A statement counts as covered if a test of any package runs it. A failed test fails the suite, but only after the report.
@@ -162,10 +162,10 @@ tagged_tests() {
   SEED=$seed go_test -tags e2e "${packages[@]}" -run "^($tests)\$" -skip "$2"
 }
 
-whole_packages() { tagged_tests '(Test|Example|Fuzz)\w*' "$harness_tests" ':!internal/e2e'; }
+whole_packages() { tagged_tests '(Test|Example|Fuzz)\w*' "$harness_tests" ':!scripts/e2e'; }
 whole_mutants() { tagged_tests "Test\w*($harness_tests)\w*" ''; }
 
-# The suites in internal/e2e. Each whole form calls suite, also where the directory has no test yet.
+# The suites in scripts/e2e. Each whole form calls suite, also where the directory has no test yet.
 
 short_compat() { whole_compat; }
 whole_compat() { suite compat; }
@@ -275,19 +275,19 @@ whole_benchmarks() {
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 21
   scripts/bench.sh --aged -n 2 "${tiny[@]}" 2>&1 | tail -n 8
-  go test -tags e2e ./internal/e2e/programs -run '^$' -bench Customers -dcann "$kept/dcann" -customers 40 -phase 1s
+  go test -tags e2e ./scripts/e2e/programs -run '^$' -bench Customers -dcann "$kept/dcann" -customers 40 -phase 1s
   DCANN=$kept/dcann scripts/coalition.sh 4 80
   rm -rf "$kept"
 }
 
-# go_benchmarks runs each Go benchmark outside internal/e2e once. One without a setting for its size shrinks with -short.
+# go_benchmarks runs each Go benchmark outside scripts/e2e once. One without a setting for its size shrinks with -short.
 go_benchmarks() {
   local package size failed=()
-  for package in $(packages_with Benchmark | grep -v ^internal/e2e/); do
+  for package in $(packages_with Benchmark | grep -v ^scripts/e2e/); do
     case $package in
-      internal/apps/connector/api) size=(-customers 4 -file-kib 64) ;;
-      internal/apps/connector/news) size=(-others 100) ;;
-      node/auditor | registry/state/trees) size=(-subjects 2000) ;;
+      apps/connector/api) size=(-customers 4 -file-kib 64) ;;
+      apps/connector/news) size=(-others 100) ;;
+      federation/auditor | node/state/trees) size=(-subjects 2000) ;;
       *) size=() ;;
     esac
     DCANN_BENCH_PASSPORTS=1000 go test -tags e2e "./$package" -run '^$' -bench . -benchtime 1x -short "${size[@]}" ||

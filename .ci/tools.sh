@@ -159,7 +159,7 @@ tools_of() {
       ;;
     manual)
       [ "$form" = short ] || need pg_createcluster=postgresql
-      need_modules internal/e2e/recipes
+      need_modules scripts/e2e/recipes
       need_python
       [ "$form" = short ] || need_softhsm
       [ "$form" = short ] || need rclone=rclone age=age rsync=rsync zsh=zsh shasum=perl
@@ -167,7 +167,7 @@ tools_of() {
       [ "$form" = short ] || need_conda minio "minio-server=$minio_version"
       ;;
     recipes)
-      need_modules internal/e2e/recipes
+      need_modules scripts/e2e/recipes
       need_python
       [ "$form" = whole ] || return 0
       need /usr/lib/python3/dist-packages/jwcrypto=python3-jwcrypto ruby=ruby /usr/share/doc/ruby-jwt=ruby-jwt \
@@ -175,7 +175,7 @@ tools_of() {
       need_other_node node-oldest "$node_oldest_version"
       need_other_node node-newest "$node_newest_version"
       need_networks
-      need_modules internal/e2e/browser
+      need_modules scripts/e2e/browser
       ;;
     interop)
       need_node
@@ -197,7 +197,7 @@ tools_of() {
       ;;
     containers | containers-all) need_engines ;;
     logins)
-      need_modules internal/e2e/logins
+      need_modules scripts/e2e/logins
       [ "$form" = whole ] || return 0
       need ruby=ruby /usr/share/doc/ruby-omniauth-openid-connect=ruby-omniauth-openid-connect /usr/share/doc/ruby-webrick=ruby-webrick
       need_conda django-admin "django-allauth=$allauth_version" requests pyjwt cryptography
@@ -211,7 +211,7 @@ tools_of() {
     life) [ "$form" = short ] || need_conda minio "minio-server=$minio_version" ;;
     browser | accessibility)
       need chromium-headless-shell=chromium-headless-shell
-      need_modules internal/e2e/browser
+      need_modules scripts/e2e/browser
       [ "$form" = whole ] || return 0
       need chromium=chromium firefox-esr=firefox-esr rclone=rclone apache2=apache2-bin \
         /usr/lib/apache2/modules/mod_auth_openidc.so=libapache2-mod-auth-openidc
@@ -225,7 +225,7 @@ tools_of() {
       need_networks
       need_stores
       need_conda minio "minio-server=$minio_version"
-      need_modules internal/testkit/storagetest/solid
+      need_modules apps/storage/storagetest/solid
       ;;
     distance)
       need_networks

@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"

@@ -11,8 +11,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry/wire"
 )
 

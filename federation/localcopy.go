@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
 )
 

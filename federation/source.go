@@ -15,10 +15,10 @@ import (
 	"github.com/gofrs/flock"
 	"github.com/rogpeppe/go-internal/lockedfile"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/internal/plumbing/owner"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 )
 
 // Source provides the files of the root zone, the signed list of all registries. The zone is a repository of The Update

@@ -14,7 +14,7 @@ import (
 
 	"github.com/mr-tron/base58"
 
-	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"

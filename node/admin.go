@@ -14,10 +14,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/dcann/dcann/internal/plumbing/caching"
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -82,7 +81,7 @@ func (n *Node) adminServer() *http.Server {
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 
 	server := &http.Server{
-		Handler: caching.OffByDefault(n.adminAccess(mux)), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
+		Handler: service.NoStoreByDefault(n.adminAccess(mux)), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
 	service.LogCalls(server, n.log)
@@ -162,7 +161,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		if err := readAdmin(r, &q); err != nil {
 			return err
 		}
-		return s.cluster.Join(r.Context(), calls.Peer{Name: q.Name, Address: q.Address}, q.Replica)
+		return s.cluster.Join(r.Context(), peerrpc.Peer{Name: q.Name, Address: q.Address}, q.Replica)
 	}))
 
 	mux.Handle("POST "+wire.PathRemove, n.adminCall(func(s *session, r *http.Request) error {

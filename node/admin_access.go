@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -20,7 +20,7 @@ const AdminTokenFile = "admin.token"
 // newAdminToken makes a new token and writes it to its file under data.
 func newAdminToken(data string) (string, error) {
 	token := rand.Text()
-	return token, files.Replace(filepath.Join(data, AdminTokenFile), []byte(token+"\n"), 0o600)
+	return token, vfsutil.Replace(filepath.Join(data, AdminTokenFile), []byte(token+"\n"), 0o600)
 }
 
 // adminAccess authenticates calls to the admin API before it passes them to next.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/wire"
 )
 

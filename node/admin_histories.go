@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,7 +22,7 @@ func (n *Node) verifyHistories(s *session, w http.ResponseWriter, r *http.Reques
 	resumed := began
 	pace := func() bool {
 		if worked := time.Since(resumed); worked >= historyBurst {
-			sleep.For(r.Context(), worked)
+			timeutil.Sleep(r.Context(), worked)
 			resumed = time.Now()
 		}
 		return time.Since(began) < historyCallTime

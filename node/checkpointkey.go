@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"github.com/dcann/dcann/node/files"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -21,7 +21,7 @@ const (
 	// TrialLogHost is the Config.LogHost of a test registry.
 	TrialLogHost = "localhost"
 
-	// guardFile, beside the Raft log, records the last checkpoint that this node signed (see notary.Notary.Guard).
+	// guardFile, beside the Raft log, records the last checkpoint that this node signed (see logsigner.Notary.Guard).
 	guardFile = "last-signed"
 )
 
@@ -39,7 +39,7 @@ func (c Config) logHost() string {
 // validateLog checks the settings for signing the transparency log.
 func (c Config) validateLog() error {
 	if c.signs() {
-		return notary.CheckHost(c.logHost())
+		return logsigner.CheckHost(c.logHost())
 	}
 
 	if c.Witnesses != "" {
@@ -56,8 +56,8 @@ func (c Config) validateLog() error {
 
 // openNotary loads the checkpoint key and returns the notary that signs with it. Under Config.Dev it creates a
 // missing key. The error's kind is Invalid.
-func openNotary(c Config) (*notary.Notary, error) {
-	n := &notary.Notary{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
+func openNotary(c Config) (*logsigner.Notary, error) {
+	n := &logsigner.Notary{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
 	var err error
 	switch {
 	case n.Key != nil: // Parts.CheckpointSigner replaces the key file
@@ -72,7 +72,7 @@ func openNotary(c Config) (*notary.Notary, error) {
 	}
 
 	if err == nil {
-		_, err = notary.VerifierKey(n.Host, n.Key.Public()) // only checks that host and key are usable
+		_, err = logsigner.VerifierKey(n.Host, n.Key.Public()) // only checks that host and key are usable
 	}
 	if err != nil {
 		return nil, invalid("checkpoint-key: %v", err)
@@ -92,5 +92,5 @@ func createKey(path string) (jws.PrivateKey, error) {
 	if err != nil {
 		return key, err
 	}
-	return key, files.Replace(path, text, 0o600)
+	return key, vfsutil.Replace(path, text, 0o600)
 }

@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // clientTLS returns the TLS configuration for outgoing connections: to the hosts of the root zone (the signed list of all

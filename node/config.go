@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"
@@ -21,7 +21,7 @@ import (
 
 // Config has all settings of a node. A field with its zero value has its default, unless noted. These
 // comments are the manual; `dcann serve --help` is a short form of them. A new setting also needs a flag in
-// internal/server/nodeconfig. If it is for the cluster, Config.cluster passes it on (mesh.go).
+// cmd/dcann/internal/server/nodeconfig. If it is for the cluster, Config.cluster passes it on (mesh.go).
 type Config struct {
 	// Data is the directory for everything that the node must not lose. It should be on a disk of its own.
 	// The node creates it if necessary, with mode 0700. Required.
@@ -68,7 +68,7 @@ type Config struct {
 	//
 	// Run dcann cluster update-config whenever the voters change. The list's addresses override those that the cluster
 	// has stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
-	Nodes []calls.Peer
+	Nodes []peerrpc.Peer
 
 	// ManualFounding makes a node without data wait for dcann cluster found, unless it can join its registry. Set it
 	// wherever nodes can start by themselves on empty disks, as in containers: founding a registry twice forks its log.
@@ -220,7 +220,7 @@ type Parts struct {
 
 	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status judges the settings file
 	// and not the running process. nil means that the list does not change.
-	ListedNodes func() ([]calls.Peer, error)
+	ListedNodes func() ([]peerrpc.Peer, error)
 
 	// CheckFounding is called at the start of a node that could found a registry by itself. After an error, the node waits as with
 	// Config.ManualFounding. It may be nil. dcann serve looks for the backups of an earlier registry.
@@ -305,7 +305,7 @@ func (c Config) Validate() error {
 	if c.Data == "" {
 		return invalid("the setting 'data' is empty: expected the directory to keep the registry in")
 	}
-	if !calls.IsName(c.Name) {
+	if !peerrpc.IsName(c.Name) {
 		return invalid("invalid node name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit",
 			c.Name)
 	}

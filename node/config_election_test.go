@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -17,7 +17,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	t.Parallel()
 	configWith := func(d time.Duration) Config {
 		return Config{
-			Data: "d", Name: "n1", NodeListen: "127.0.0.1:7500", Nodes: []calls.Peer{{Name: "n1", Address: "127.0.0.1:7500"}},
+			Data: "d", Name: "n1", NodeListen: "127.0.0.1:7500", Nodes: []peerrpc.Peer{{Name: "n1", Address: "127.0.0.1:7500"}},
 			NodeCert: "c", NodeKey: "k", NodeCA: "a", ElectionTimeout: d,
 		}
 	}

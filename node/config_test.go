@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -58,20 +58,20 @@ func TestConfigValidate(t *testing.T) {
 			[]string{`node-address "0.0.0.0:7500": expected an address at which`},
 		},
 		{"listens on all", clusterConfig(Config{NodeListen: "0.0.0.0:7500"}), nil},
-		{"no members", clusterConfig(Config{Nodes: []calls.Peer{}}), []string{"'node' is empty"}},
+		{"no members", clusterConfig(Config{Nodes: []peerrpc.Peer{}}), []string{"'node' is empty"}},
 		{
 			"a member twice",
-			clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n1", Address: "a:2"}}}),
+			clusterConfig(Config{Nodes: []peerrpc.Peer{{Name: "n1", Address: "a:1"}, {Name: "n1", Address: "a:2"}}}),
 			[]string{"the member n1 is named twice"},
 		},
 		{
 			"two at an address",
-			clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n2", Address: "a:1"}}}),
+			clusterConfig(Config{Nodes: []peerrpc.Peer{{Name: "n1", Address: "a:1"}, {Name: "n2", Address: "a:1"}}}),
 			[]string{"the members n1 and n2 are both at a:1"},
 		},
 		{
 			"a member of a bad name",
-			clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "N2", Address: "a:2"}}}),
+			clusterConfig(Config{Nodes: []peerrpc.Peer{{Name: "n1", Address: "a:1"}, {Name: "N2", Address: "a:2"}}}),
 			[]string{`node N2=a:2: the name is "N2"`},
 		},
 		{"a replica that founds", clusterConfig(Config{Replica: true}), []string{"replica, but n1 is among"}},
@@ -118,7 +118,7 @@ func clusterConfig(c Config) Config {
 		c.NodeListen = "127.0.0.1:7500"
 	}
 	if c.Nodes == nil {
-		c.Nodes = []calls.Peer{{Name: "n1", Address: "127.0.0.1:7500"}}
+		c.Nodes = []peerrpc.Peer{{Name: "n1", Address: "127.0.0.1:7500"}}
 	}
 	return c
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // countMetrics are about the registry's content. Each is absent until the node has counted: a partial count would look like
@@ -61,7 +61,7 @@ func (n *Node) updateCounts(ctx context.Context) {
 		pause := countEvery
 		n.withSession(func(s *session) { pause = n.countStep(s) })
 
-		if !sleep.For(ctx, pause) {
+		if !timeutil.Sleep(ctx, pause) {
 			return
 		}
 	}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/fsm"
 )
 
@@ -52,7 +52,7 @@ func checkData(data string) (exists bool, err error) {
 // contain personal data, such as non-public pointers to people's vaults (DESIGN 5). It restricts each file too, since
 // a file may be linked or copied elsewhere.
 func restrictDir(dir string) error {
-	if err := files.MakeDir(vfs.Default, dir); err != nil {
+	if err := vfsutil.MakeDir(vfs.Default, dir); err != nil {
 		return err
 	}
 

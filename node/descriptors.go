@@ -1,9 +1,9 @@
 package node
 
 import (
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/peer"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // descriptors is the process's limit of open file descriptors. The node divides it into budgets, so that clients

@@ -3,7 +3,7 @@ package node
 import (
 	"testing"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
 )
 
 // TestFileDescriptorBudgetsLeaveReserve checks that clients and unauthenticated peers cannot take all file

@@ -14,7 +14,4 @@
 // The packages below this one return their errors to it. Three of them also log, with a logger that they get from
 // here: api logs the details of failures that it hides from clients, cluster logs Raft's messages, and peer logs
 // refused connections.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package node

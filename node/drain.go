@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // handOverEvery is how often a draining node checks that it does not lead.
@@ -38,7 +38,7 @@ func (n *Node) runDrain(ctx context.Context) {
 // It hands over only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
 func (n *Node) avoidLeading(ctx context.Context) {
 	for !n.handOver(ctx) {
-		if !sleep.For(ctx, handOverEvery) {
+		if !timeutil.Sleep(ctx, handOverEvery) {
 			return
 		}
 	}

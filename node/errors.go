@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 )
 

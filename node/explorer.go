@@ -8,9 +8,9 @@ import (
 	"net/http"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/core/explorer"
-	"github.com/dcann/dcann/internal/core/explorer/apireference"
-	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/node/explorer"
+	"github.com/dcann/dcann/node/explorer/apireference"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )

@@ -34,7 +34,7 @@ func (r *running) explore(t *testing.T, route, want string) (status int, page st
 }
 
 // The explorer's pages work on a development node of the country xz, which has one passport and no root zone, witnesses or
-// organisations. Those are covered by internal/e2e/browser.
+// organisations. Those are covered by scripts/e2e/browser.
 func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, nil)

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/cluster"
-	"github.com/dcann/dcann/node/files"
 )
 
 // foundingMarkers are the paths of marker files, which record that this node's registry has been founded (bootstrapped).
@@ -92,7 +92,7 @@ func (m foundingMarkers) write() (err error) {
 
 	const text = "This node's registry was founded. While this file exists, the node founds no second one on an empty data directory.\n"
 	for _, path := range m {
-		err = files.Replace(path, []byte(text), 0o644)
+		err = vfsutil.Replace(path, []byte(text), 0o644)
 		if err == nil {
 			break
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/internal/event"
 )
 

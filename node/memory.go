@@ -5,10 +5,10 @@ import (
 
 	"github.com/docker/go-units"
 
-	"github.com/dcann/dcann/internal/plumbing/memory"
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/memory"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // This file fits a node into its memory limit. The caches and the requests in flight each get a fraction of it. The rest is

@@ -3,8 +3,8 @@ package node
 import (
 	"testing"
 
-	"github.com/dcann/dcann/internal/plumbing/limit"
-	"github.com/dcann/dcann/internal/plumbing/memory"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/memory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )

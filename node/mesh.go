@@ -17,11 +17,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -34,7 +34,7 @@ const flushInterval = 2 * time.Minute
 
 // cluster returns the configuration for package cluster. links is nil if the node calls no other node: it runs
 // alone, or the configuration is only validated, or it is used for Restore or a forced Recover.
-func (c Config) cluster(links calls.Network) cluster.Config {
+func (c Config) cluster(links peerrpc.Network) cluster.Config {
 	k := cluster.Config{
 		Dir: filepath.Join(c.Data, raftDir), Name: c.Name, MinFree: c.MinFree,
 		HeartbeatTimeout: c.ElectionTimeout, LeaseTimeout: c.leaseTimeout(),
@@ -70,7 +70,7 @@ const (
 	callMaxHeaderBytes = 8 << 10
 )
 
-// mesh implements calls.Network with package peer. Raft's streams and the calls between nodes share one
+// mesh implements peerrpc.Network with package peer. Raft's streams and the calls between nodes share one
 // port with mutual TLS. The calls are HTTP requests.
 type mesh struct {
 	peer *peer.Mesh
@@ -103,7 +103,7 @@ func (n *Node) peerConfig() peer.Config {
 	}
 }
 
-// meshLinks implements calls.Links: the connections of one open cluster to the other nodes. When the node reopens its
+// meshLinks implements peerrpc.Links: the connections of one open cluster to the other nodes. When the node reopens its
 // data, it gets new meshLinks on the same mesh.
 type meshLinks struct {
 	mesh    *mesh
@@ -123,8 +123,8 @@ type meshLinks struct {
 // peerName is the context key for the authenticated name of the calling node.
 type peerName struct{}
 
-// Connect implements calls.Network.
-func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+// Connect implements peerrpc.Network.
+func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	mux := http.NewServeMux()
 	l := &meshLinks{
 		mesh: m, address: address, served: make(chan struct{}),
@@ -158,10 +158,10 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 }
 
 // answerCall serves one call from another node.
-func answerCall(w http.ResponseWriter, r *http.Request, answer calls.Answer) {
+func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(callTimeout))
-	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, calls.MaxCall))
+	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peerrpc.MaxCall))
 	_ = control.SetReadDeadline(time.Time{}) // otherwise it would cut off a long answer
 	if err != nil {
 		http.Error(w, "the request could not be read", http.StatusBadRequest)
@@ -179,10 +179,10 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer calls.Answer) {
 	_, _ = w.Write(reply)
 }
 
-// GuardRaft implements calls.RaftGuard.
+// GuardRaft implements peerrpc.RaftGuard.
 func (l *meshLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = accepts }
 
-// Transport implements calls.Links.
+// Transport implements peerrpc.Links.
 func (l *meshLinks) Transport() (raft.Transport, error) {
 	l.raft = &raftLayer{StreamLayer: l.mesh.peer.Raft(), accepts: l.acceptsRaft, accepted: make(map[*acceptedConn]struct{})}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
@@ -200,16 +200,16 @@ func (l *meshLinks) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return raft.ServerAddress(peer.Target(string(id), address)), nil
 }
 
-// Call implements calls.Links.
+// Call implements peerrpc.Links.
 func (l *meshLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	client := l.control
-	if method == calls.MethodSubmit {
+	if method == peerrpc.MethodSubmit {
 		client = l.writes
 	}
 	return post(ctx, client, name, method, request)
 }
 
-// post sends one call to the named node and returns the reply. The error wraps calls.ErrNotSent if no connection
+// post sends one call to the named node and returns the reply. The error wraps peerrpc.ErrNotSent if no connection
 // was established, so that the caller knows that a retry is safe.
 func post(ctx context.Context, client *http.Client, name, method string, request []byte) ([]byte, error) {
 	connected := false
@@ -224,19 +224,19 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 		err = outer.Err // the inner error names the node too
 	}
 	if err != nil && !connected {
-		return nil, fmt.Errorf("%w: %w", calls.ErrNotSent, err)
+		return nil, fmt.Errorf("%w: %w", peerrpc.ErrNotSent, err)
 	}
 	if err != nil {
 		return nil, err
 	}
 
 	defer response.Body.Close()
-	reply, err := io.ReadAll(io.LimitReader(response.Body, calls.MaxCall+1))
+	reply, err := io.ReadAll(io.LimitReader(response.Body, peerrpc.MaxCall+1))
 	switch {
 	case err != nil:
 		return nil, err
-	case len(reply) > calls.MaxCall:
-		return nil, fmt.Errorf("the reply has more than %d bytes", calls.MaxCall)
+	case len(reply) > peerrpc.MaxCall:
+		return nil, fmt.Errorf("the reply has more than %d bytes", peerrpc.MaxCall)
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
 		says := fmt.Sprintf("%.200s", reply)
 		why := cause.Status(response.StatusCode).Or(cause.InText(says))
@@ -245,14 +245,14 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	return reply, nil
 }
 
-// Probe implements calls.Prober. It uses a connection of its own.
+// Probe implements peerrpc.Prober. It uses a connection of its own.
 func (l *meshLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
 	client := &http.Client{Transport: l.mesh.peer.RoundTripper(func(string) (string, bool) { return address, true })}
 	defer client.CloseIdleConnections()
 	return post(ctx, client, name, method, request)
 }
 
-// Interrupt implements calls.Interrupter.
+// Interrupt implements peerrpc.Interrupter.
 func (l *meshLinks) Interrupt() {
 	if l.raft != nil {
 		l.raft.interrupt()
@@ -284,7 +284,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
 
 	// Any of these connections may bring a snapshot. After an error, such a transfer only survives a shorter outage.
-	_ = peer.SetUserTimeout(conn, calls.MaxSnapshotPause)
+	_ = peer.SetUserTimeout(conn, peerrpc.MaxSnapshotPause)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -318,7 +318,7 @@ func (l *raftLayer) interrupt() {
 	}
 }
 
-// Close implements calls.Links. The caller must close Raft's transport first.
+// Close implements peerrpc.Links. The caller must close Raft's transport first.
 func (l *meshLinks) Close() error {
 	err := l.server.Close()
 	<-l.served

@@ -7,15 +7,15 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 const (
 	chunkBytes = 32 << 10 // each chunk of this size renews the write deadline
 
-	maxWriteTimeout = calls.MaxSnapshotPause // for one chunk
-	maxReplyTimeout = 5 * time.Minute        // long, because the receiver of a snapshot syncs it before it replies
+	maxWriteTimeout = peerrpc.MaxSnapshotPause // for one chunk
+	maxReplyTimeout = 5 * time.Minute          // long, because the receiver of a snapshot syncs it before it replies
 
 	// Written bytes may still be in the buffers of a thin line. So each chunk adds this much to the wait for the reply.
 	chunkTransit = 2 * time.Second
@@ -41,8 +41,8 @@ func (c *progressConn) SetDeadline(t time.Time) error {
 
 	// Only a snapshot gets more than raftTimeout. Raft closes its connection afterwards.
 	if c.timeout > raftTimeout {
-		c.timeout = max(c.timeout, calls.MaxSnapshotPause)
-		if err := peer.SetUserTimeout(c.Conn, calls.MaxSnapshotPause); err != nil {
+		c.timeout = max(c.timeout, peerrpc.MaxSnapshotPause)
+		if err := peer.SetUserTimeout(c.Conn, peerrpc.MaxSnapshotPause); err != nil {
 			return err
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -78,7 +78,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 }
 
 // connect links two nodes: a can call b, and b answers with answer.
-func connect(t *testing.T, answer calls.Answer) (a, b calls.Links) {
+func connect(t *testing.T, answer peerrpc.Answer) (a, b peerrpc.Links) {
 	t.Helper()
 	pa, pb := openPeers(t)
 	address := func(name string) (string, bool) { return pb.Addr(), name == "b" }
@@ -101,7 +101,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 	gate := make(chan struct{})
 	var waiting atomic.Int64
 	a, _ := connect(t, func(_ context.Context, _, method string, _ []byte) ([]byte, error) {
-		if method == calls.MethodSubmit {
+		if method == peerrpc.MethodSubmit {
 			waiting.Add(1)
 			<-gate
 		}
@@ -118,7 +118,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 
 	// Send twice as many writes as there are connections for them. All block at node b.
 	for range 2 * peer.CallsPerNode {
-		writers.Go(func() { _, _ = a.Call(ctx, "b", calls.MethodSubmit, nil) })
+		writers.Go(func() { _, _ = a.Call(ctx, "b", peerrpc.MethodSubmit, nil) })
 	}
 	testkit.Eventually(t, "writes hold all their connections", func() bool { return waiting.Load() >= peer.CallsPerNode })
 
@@ -195,9 +195,9 @@ func TestRaftStreamEndsWhenItsSenderIsRefused(t *testing.T) {
 	t.Parallel()
 	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
 	var removed atomic.Bool
-	b.(calls.RaftGuard).GuardRaft(func(from string) bool { return from == "a" && !removed.Load() })
+	b.(peerrpc.RaftGuard).GuardRaft(func(from string) bool { return from == "a" && !removed.Load() })
 
-	open := func(links calls.Links) raft.Transport {
+	open := func(links peerrpc.Links) raft.Transport {
 		trans, err := links.Transport()
 		if err != nil {
 			t.Fatal(err)

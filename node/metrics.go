@@ -8,9 +8,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/node/cluster"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -16,12 +16,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peer"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 

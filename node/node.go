@@ -15,13 +15,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -41,7 +41,7 @@ type Node struct {
 	lock      *service.DirLock
 	cert      *service.Certificate    // nil without TLS
 	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
-	notary    *notary.Notary          // signs the transparency log; nil without a checkpoint key
+	notary    *logsigner.Notary       // signs the transparency log; nil without a checkpoint key
 	witnesses *proof.Trust            // outside servers that cosign that log; nil if none is configured
 	transport http.RoundTripper       // for the witnesses of Config.Witnesses
 	zone      *rootZone               // the signed list of all registries; nil if the node follows none
@@ -214,7 +214,7 @@ func (n *Node) listen() (err error) {
 // isFounder reports whether this node may propose the first policy. A node that joins later finds a policy
 // already applied.
 func (n *Node) isFounder() bool {
-	isSelf := func(p calls.Peer) bool { return p.Name == n.config.Name }
+	isSelf := func(p peerrpc.Peer) bool { return p.Name == n.config.Name }
 	return !n.config.clustered() || slices.ContainsFunc(n.config.Nodes, isSelf)
 }
 

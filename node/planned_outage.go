@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/requestlog"
+	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/node/internal/event"
 )
 

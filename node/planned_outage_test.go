@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/requestlog"
+	"github.com/dcann/dcann/internal/requestlog"
 )
 
 func TestRefusalIsNoWarningWhileNodeStartsOrStops(t *testing.T) {

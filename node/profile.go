@@ -1,6 +1,6 @@
 package node
 
-// This file compares the members' settings for dcann cluster status. Each member describes itself in a calls.Profile.
+// This file compares the members' settings for dcann cluster status. Each member describes itself in a peerrpc.Profile.
 
 import (
 	"cmp"
@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -22,8 +22,8 @@ import (
 var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
 
 // profile implements cluster.Config.Profile.
-func (n *Node) profile() calls.Profile {
-	p := calls.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Warnings: n.listenerWarnings()}
+func (n *Node) profile() peerrpc.Profile {
+	p := peerrpc.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Warnings: n.listenerWarnings()}
 	p.Warnings = append(p.Warnings, n.markerWarnings()...)
 	p.Warnings = append(p.Warnings, n.oldDataWarnings()...)
 	if n.mesh != nil {
@@ -98,7 +98,7 @@ func (n *Node) sharedSettings() map[string]string {
 }
 
 // addProfiles adds what the members' profiles show to an overview.
-func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
+func addProfiles(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	o.Certificates = map[string]wire.NodeCertificate{}
 	for _, member := range o.Nodes {
 		p, known := profiles[member.Name]
@@ -124,7 +124,7 @@ func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
 
 // addUnevenWithholding warns unless all members withhold the same organisations. Replicas count too, since
 // each of them answers searches.
-func addUnevenWithholding(o *wire.Overview, profiles map[string]calls.Profile) {
+func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	var others []string
 	for _, member := range o.Nodes {
 		p, known := profiles[member.Name]
@@ -140,7 +140,7 @@ func addUnevenWithholding(o *wire.Overview, profiles map[string]calls.Profile) {
 }
 
 // addStaleLists warns of each member whose setting node does not list the voters. Members with the same mistakes share a warning.
-func addStaleLists(o *wire.Overview, profiles map[string]calls.Profile) {
+func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	if o.Node != o.Leader {
 		return // only the leader is sure to know the voters
 	}
@@ -167,7 +167,7 @@ const isNoVoter = " is not a voter"
 
 // listMistakes says how a list differs from the voters among members, or returns "". The list may have a member that is
 // joining, as after the loss of its disk.
-func listMistakes(listed []calls.Peer, members []wire.NodeStatus) string {
+func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) string {
 	if len(listed) == 0 {
 		return "" // the node runs alone, or its list is not known
 	}
@@ -204,7 +204,7 @@ func listMistakes(listed []calls.Peer, members []wire.NodeStatus) string {
 }
 
 // addDifferences names each setting in which the voters differ, with their values.
-func addDifferences(o *wire.Overview, profiles map[string]calls.Profile) {
+func addDifferences(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	voters := map[string]map[string][]string{} // by setting and value
 	for _, member := range o.Nodes {
 		if !member.Voter {

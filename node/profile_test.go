@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -28,10 +28,10 @@ func TestProfileListMistakes(t *testing.T) {
 		"n1=a:1 n2=b:2":             "it has n2 at b:2, and the leader at b:1",
 		"n1=a:1":                    "n2 is missing; it lists only n1, which could bootstrap a second registry on a new machine",
 	} {
-		var listed []calls.Peer
+		var listed []peerrpc.Peer
 		for word := range strings.FieldsSeq(list) {
 			name, address, _ := strings.Cut(word, "=")
-			listed = append(listed, calls.Peer{Name: name, Address: address})
+			listed = append(listed, peerrpc.Peer{Name: name, Address: address})
 		}
 
 		if got := listMistakes(listed, members); got != want {
@@ -48,8 +48,8 @@ func TestProfileDifferences(t *testing.T) {
 		{Name: "n1", Voter: true}, {Name: "n2", Voter: true}, {Name: "old", Voter: true, Healthy: true}, {Name: "r1", Replica: true},
 	}}
 
-	profileOf := func(c Config) calls.Profile { return (&Node{config: c.withDefaults()}).profile() }
-	addProfiles(&o, map[string]calls.Profile{
+	profileOf := func(c Config) peerrpc.Profile { return (&Node{config: c.withDefaults()}).profile() }
+	addProfiles(&o, map[string]peerrpc.Profile{
 		"n1": profileOf(Config{LogHost: "a.example", RequestsPerSecond: 1000}), // the default, spelled out
 		"n2": profileOf(Config{ElectionTimeout: time.Second}),
 		"r1": profileOf(Config{RequestsPerSecond: -1}),

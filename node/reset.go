@@ -15,11 +15,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/cluster"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/startup"
 )
 
 const (
@@ -92,7 +92,7 @@ func resetLocked(config Config) (oldData string, err error) {
 // movesAtReset reports whether a name in the data directory is the Raft log, a state, or a record about them.
 func movesAtReset(name string) bool {
 	switch name {
-	case raftDir, begin.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files":
+	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files":
 		return true
 	}
 	return fsm.Owns(name)
@@ -101,22 +101,22 @@ func movesAtReset(name string) bool {
 // moveAside durably moves the named entries of data into a new subdirectory, and returns its path.
 func moveAside(data string, names []string) (string, error) {
 	staging := filepath.Join(data, resettingDir)
-	if err := files.MakeDir(vfs.Default, staging); err != nil {
+	if err := vfsutil.MakeDir(vfs.Default, staging); err != nil {
 		return "", err
 	}
 	for _, name := range names {
-		if err := files.Rename(filepath.Join(data, name), filepath.Join(staging, name)); err != nil {
+		if err := vfsutil.Rename(filepath.Join(data, name), filepath.Join(staging, name)); err != nil {
 			return "", err
 		}
 	}
-	if err := files.SyncDir(vfs.Default, data); err != nil {
+	if err := vfsutil.SyncDir(vfs.Default, data); err != nil {
 		return "", err
 	}
 
 	for at := time.Now().UTC(); ; at = at.Add(time.Second) { // an earlier reset may have this second's name
 		path := filepath.Join(data, at.Format(oldDataLayout))
 		if _, err := os.Lstat(path); err != nil {
-			return path, files.Rename(staging, path)
+			return path, vfsutil.Rename(staging, path)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func PurgeOldData(config Config, check func() error) (deleted []string, err erro
 
 func deleteOldData(path string) error {
 	if !strings.HasSuffix(path, deletingSuffix) {
-		if err := files.Rename(path, path+deletingSuffix); err != nil {
+		if err := vfsutil.Rename(path, path+deletingSuffix); err != nil {
 			return err
 		}
 		path += deletingSuffix
@@ -165,7 +165,7 @@ func deleteOldData(path string) error {
 	if err := os.RemoveAll(path); err != nil {
 		return err
 	}
-	return files.SyncDir(vfs.Default, filepath.Dir(path))
+	return vfsutil.SyncDir(vfs.Default, filepath.Dir(path))
 }
 
 // namesIn returns the matching names in dir. A missing directory has none.

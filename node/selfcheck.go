@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/core/trust/zonewatch"
-	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )

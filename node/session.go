@@ -14,18 +14,17 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/readiness"
-	"github.com/dcann/dcann/internal/plumbing/requestlog"
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/fsm"
-	"github.com/dcann/dcann/node/internal/didproblem"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -136,7 +135,7 @@ func (n *Node) onStateBroken(err error) {
 
 // clusterConfig returns Config.cluster with the parts that need the running node. empty says that the node has no state.
 func (n *Node) clusterConfig(empty bool) cluster.Config {
-	var links calls.Network
+	var links peerrpc.Network
 	if n.mesh != nil {
 		links = &mesh{peer: n.mesh, log: n.log}
 	}
@@ -393,10 +392,10 @@ func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p.Detail = err.Error()
 
 	// Without a session, nothing parses a request of DID Resolution. So the client gets the results of both functions.
-	whole := didproblem.Body{Problem: p}
+	whole := api.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
-		whole.Resolution = didproblem.Resolution(p)
-		whole.Dereferencing = didproblem.Dereferencing(p)
+		whole.Resolution = api.ResolutionProblem(p)
+		whole.Dereferencing = api.DereferencingProblem(p)
 	}
 	body, err := wire.Encode(whole)
 	if err != nil {

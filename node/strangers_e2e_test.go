@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // runNodes runs a registry of three nodes. It calls prepare with each node before the node runs.
@@ -20,9 +20,9 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	t.Helper()
 	authority := newTestAuthority(t)
 	policy, _ := signedPolicy(t, DefaultDevCountry)
-	var members []calls.Peer
+	var members []peerrpc.Peer
 	for i := range 3 {
-		members = append(members, calls.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
+		members = append(members, peerrpc.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
 	}
 
 	for _, m := range members {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -21,7 +21,7 @@ func newcomerConfig(t *testing.T) Config {
 	t.Helper()
 	c := Config{
 		Data: filepath.Join(t.TempDir(), "data"), HTTP: "127.0.0.1:0", Admin: AdminOff, MinFree: 1 << 20,
-		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []calls.Peer{{Name: "n1", Address: testkit.Address(t)}},
+		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []peerrpc.Peer{{Name: "n1", Address: testkit.Address(t)}},
 	}
 	c.NodeCert, c.NodeKey, c.NodeCA = newTestAuthority(t).issue("n4")
 	return c

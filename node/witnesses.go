@@ -9,13 +9,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // This file connects the node to its witnesses. The registry signs checkpoints, the heads of its transparency log. A
@@ -87,7 +87,7 @@ func readWitnesses(c Config) (*proof.Trust, error) {
 
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
-		err = notary.CheckWitnesses(trust, c.logHost())
+		err = logsigner.CheckWitnesses(trust, c.logHost())
 	}
 	if err != nil {
 		return nil, invalid("witnesses %s: %v", c.Witnesses, err)
@@ -109,7 +109,7 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	if p := log.Published(); p != nil {
 		c = p.Checkpoint
 	}
-	return notary.Cosigners(trust, c)
+	return logsigner.Cosigners(trust, c)
 }
 
 // silentWitnesses returns the names of the witnesses that have not cosigned, sorted.

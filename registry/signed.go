@@ -3,12 +3,12 @@ package registry
 import (
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/formatversion"
+	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/registry/jws"
 )
 
 // Signed is an object that somebody signed and a registry may accept: an *Operation, a *StatusStatement, an
-// *Acceptance or a *SignedPolicy. The table of commands in registry/state says what a registry does with each
+// *Acceptance or a *SignedPolicy. The table of commands in node/state says what a registry does with each
 // type.
 type Signed interface {
 	Message() jws.Message // the JWS; of an operation without its disclosures

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/notary"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -34,7 +34,7 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 	key := testkit.Key()
 	quiet := slog.New(slog.DiscardHandler)
 	data := b.TempDir()
-	trustFile = fmt.Appendf(nil, "log %s\n", rogue.Must(notary.VerifierKey("localhost/xz", key.Public())))
+	trustFile = fmt.Appendf(nil, "log %s\n", rogue.Must(logsigner.VerifierKey("localhost/xz", key.Public())))
 
 	for _, name := range []string{"one", "two"} {
 		cosigner := rogue.Must(witness.NewCosigner(name+".example", testkit.Key()))

@@ -12,20 +12,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // Each of three nodes may be silent for 2 s, so a caller with a deadline gives up before the fetch has failed.
 func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
 	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 	failsOnward := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
-	hangs := func(_ http.ResponseWriter, r *http.Request) { sleep.For(r.Context(), time.Minute) }
+	hangs := func(_ http.ResponseWriter, r *http.Request) { timeutil.Sleep(r.Context(), time.Minute) }
 	silentDNS := func(ctx context.Context) error {
 		defer outbound.Awaiting(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Name: "node"}})()
-		sleep.For(ctx, time.Minute)
+		timeutil.Sleep(ctx, time.Minute)
 		return context.DeadlineExceeded
 	}
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver/internal/rollback"

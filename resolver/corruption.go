@@ -9,8 +9,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/lockedfile"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/hostfs"
 )
 
 // Dir is a Cache in a directory, which is created on first use. Each value is a file that only its owner can read. Several

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/wire"

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/repair"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )

@@ -6,10 +6,10 @@ import (
 	"crypto/sha256"
 	"errors"
 
-	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/repair"
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 

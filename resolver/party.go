@@ -3,7 +3,7 @@ package resolver
 import (
 	"errors"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry/grant"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -125,7 +125,7 @@ func (f fault) deliverBody(w http.ResponseWriter, r *http.Request, body *bytes.B
 	}
 
 	piece := body.Len()/10 + 1
-	for f.kind == slowBody && body.Len() > 0 && sleep.For(r.Context(), 500*time.Millisecond) {
+	for f.kind == slowBody && body.Len() > 0 && timeutil.Sleep(r.Context(), 500*time.Millisecond) {
 		w.Write(body.Next(piece))
 		w.(http.Flusher).Flush()
 	}

@@ -20,10 +20,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -99,7 +99,7 @@ func newNetwork(t *testing.T, s setup, registries map[string]*busyRegistry) *net
 func (n *network) listen(name string) {
 	config := &tls.Config{Certificates: []tls.Certificate{certificate()}, CurvePreferences: []tls.CurveID{tls.X25519}}
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		sleep.For(hello.Context(), n.setup.roundTrip)
+		timeutil.Sleep(hello.Context(), n.setup.roundTrip)
 		return nil, nil
 	}
 
@@ -160,7 +160,7 @@ func (n *network) transport() http.RoundTripper {
 }
 
 func (n *network) dial(ctx context.Context, address string) (net.Conn, error) {
-	if !sleep.For(ctx, n.setup.roundTrip) {
+	if !timeutil.Sleep(ctx, n.setup.roundTrip) {
 		return nil, ctx.Err()
 	}
 
@@ -201,7 +201,7 @@ func (n *network) serve(server string, w http.ResponseWriter, r *http.Request) {
 		n.respond(server, f.kind == lagging, healthy, r)
 	}
 
-	if sleep.For(r.Context(), delay) {
+	if timeutil.Sleep(r.Context(), delay) {
 		f.deliver(w, r, healthy)
 		return
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/resolver"
+	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
 // This file sets up one run of the simulation. contract_test.go has the scenarios.
@@ -95,7 +95,7 @@ func (r *run) start() {
 		return
 	}
 
-	config := api.ResolverConfig{Resolver: r.resolver, NodeTimeout: resolving.DefaultNodeTimeout}
+	config := api.ResolverConfig{Resolver: r.resolver, NodeTimeout: resolverserver.DefaultNodeTimeout}
 	server := rogue.Must(api.NewResolver(api.Config{}, config, slog.New(slog.DiscardHandler)))
 	r.Cleanup(server.Close)
 	r.url = memnet.Serve(r.T, server.Handler()).URL
@@ -132,7 +132,7 @@ func (r *run) options() (o resolver.Options) {
 	switch r.frontEnd {
 	case httpServer:
 		o = resolver.Options{Backoff: true, MaxStale: resolver.LongestStale,
-			Silence: resolving.DefaultNodeTimeout, Timeout: resolver.GenerousTimeout}
+			Silence: resolverserver.DefaultNodeTimeout, Timeout: resolver.GenerousTimeout}
 	case command:
 		o = resolver.Options{Backoff: true, Refresh: -1, Timeout: client.DefaultTimeout}
 	}

@@ -9,7 +9,7 @@ child=''
 # Pass a signal on to the harness, which then stops its processes. Remove its binary only after it has ended.
 trap 'rm -rf "$bin"' EXIT
 trap '[ -z "$child" ] || kill -TERM "$child" 2>/dev/null || true' INT TERM
-go build -o "$bin/chaos" ./internal/e2e/chaos
+go build -o "$bin/chaos" ./scripts/e2e/chaos
 "$bin/chaos" "$@" &
 child=$!
 code=0

@@ -3,4 +3,4 @@
 # clients. See scripts/hostile.sh -h.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-exec go run ./internal/e2e/hostile "$@"
+exec go run ./scripts/e2e/hostile "$@"

@@ -4,5 +4,5 @@
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-go build -C "$(dirname "${BASH_SOURCE[0]}")/.." -o "$dir" ./cmd/dcann ./internal/e2e/lies
+go build -C "$(dirname "${BASH_SOURCE[0]}")/.." -o "$dir" ./cmd/dcann ./scripts/e2e/lies
 "$dir/lies" -dcann "$dir/dcann" "$@"

@@ -16,7 +16,7 @@ export default [
   },
   {
     // The client and the wallet's page have only what browsers have.
-    ignores: ['registry/client/js/*.js', 'registry/client/js/import/*.js', 'internal/apps/webwallet/page/**'],
+    ignores: ['registry/client/js/*.js', 'apps/importer/*.js', 'apps/webwallet/page/**'],
     languageOptions: { globals: globals.nodeBuiltin },
   },
 ]

@@ -1,4 +1,4 @@
-// Example-shop serves the shop of internal/apps/shop, for a company that the registry has accredited (docs/apps/grants.md).
+// Example-shop serves the shop of apps/shop, for a company that the registry has accredited (docs/apps/grants.md).
 package main
 
 import (
@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/apps/shop"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/apps/shop"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"

@@ -6,9 +6,6 @@
 // board's keys, and the targets, which hold the hash of the list of countries. A proposal contains neither file, only the
 // facts from which each signer rebuilds them. So a member signs nothing that [Proposal.Changes] does not show. Start
 // reading at Proposal; publish.go writes the files.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package board
 
 import (
@@ -25,7 +22,7 @@ import (
 	"github.com/theupdateframework/go-tuf/v2/metadata"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/formatversion"
+	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )

@@ -13,8 +13,8 @@ import (
 
 	"code.dny.dev/ssrf"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // NewTransport returns a transport that allows only HTTPS, uses no proxy, and connects only to public addresses. It

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"syscall"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // WithLocalhost returns a transport that connects directly to http://localhost:PORT, and passes all other requests to

@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // tunnelTimeout limits the setup of a tunnel through the proxy.

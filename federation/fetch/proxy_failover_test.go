@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // When a host has several addresses, the transport skips one that hangs, and avoids one that has answered 503 before. The

@@ -17,7 +17,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 func check(t *testing.T, err error) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/registry"
 )
 

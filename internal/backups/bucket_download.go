@@ -8,7 +8,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // download reads an object. It resumes at its offset after a broken connection or an outage, so a long restore does not

@@ -21,10 +21,9 @@ import (
 	"filippo.io/age"
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/server/process"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/s3"
 )
 
 // bucketFixture is a real S3 server behind a proxy, which counts requests and can cut downloads.
@@ -44,7 +43,7 @@ type bucketFixture struct {
 func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	f := &bucketFixture{t: t, location: "s3://vault/some/prefix", identity: newIdentity(t)}
 	f.env = envWith(time.Now, &f.said)
-	f.env.Bucket = process.BackupSettings{}.ServerOptions()
+	f.env.Bucket = s3.Options{Setting: "backup", Owner: "the bucket", SingleTry: true}
 
 	target, err := url.Parse(endpoint)
 	check(t, err)

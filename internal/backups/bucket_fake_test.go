@@ -17,7 +17,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 )

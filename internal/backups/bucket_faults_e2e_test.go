@@ -4,14 +4,11 @@ package backups
 
 import (
 	"bytes"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,10 +17,8 @@ import (
 	"filippo.io/age"
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -172,35 +167,6 @@ func TestPlainObjectIsReportedWhateverItsName(t *testing.T) {
 	if got := strings.Count(f.said.String(), planted+" is not encrypted"); got != 1 {
 		t.Errorf("the messages are %q: expected one warning", f.said.String())
 	}
-}
-
-func TestSettingsNameAuthorityAndProxy(t *testing.T) {
-	endpoint := storagetest.MinIO(t)
-	target, err := url.Parse(endpoint)
-	check(t, err)
-	private := httptest.NewTLSServer(httputil.NewSingleHostReverseProxy(target))
-	defer private.Close()
-	authority := fileWith(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw})))
-
-	list := func(text string) error {
-		settings, err := process.ReadBackupSettings(new(program.Session), fileWith(t, text))
-		check(t, err)
-		env := quiet.WithDefaultRetry(time.Minute)
-		env.Bucket = settings.ServerOptions()
-		in := Input{Env: env}
-		defer in.Close()
-		_, err = in.List(t.Context(), "s3://vault")
-		return err
-	}
-
-	err = list("backup-endpoint: " + private.URL)
-	if errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "backup-ca") {
-		t.Errorf("got %v: expected the advice backup-ca, and not to try later", err)
-	}
-	check(t, list("backup-endpoint: "+private.URL+"\nbackup-ca: "+authority))
-
-	// Nothing listens at this endpoint, so only the proxy leads to the server.
-	check(t, list("backup-endpoint: http://127.0.0.1:1\nbackup-proxy: "+storagetest.NewProxy(t, endpoint).URL))
 }
 
 // The credentials may not ask for the bucket's region, so the client first signs for the wrong one.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/plumbing/silence"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/s3"
+	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // This file decides whether a request to a bucket is retried, and for how long. The S3 client itself never retries.
@@ -119,7 +119,7 @@ func (o *outage) pause(ctx context.Context, failure error) bool {
 		b.env.Say("%s is unavailable: %s. Trying again for %s", b.path(""), reasonOf(failure), left.Round(time.Second))
 	}
 
-	if !sleep.For(ctx, min(o.nextPause, left)) {
+	if !timeutil.Sleep(ctx, min(o.nextPause, left)) {
 		return false
 	}
 	o.nextPause = min(2*o.nextPause, maxPause)

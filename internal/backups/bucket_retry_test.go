@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/internal/testkit"
 )
 

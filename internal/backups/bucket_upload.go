@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/registry"
 )
 

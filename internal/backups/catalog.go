@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 )
 
 // Catalog lists the contents of one or more directories and buckets. It is built from file names alone.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 // chain holds one node's backups and change files for one timeline. It determines where the next change file starts.

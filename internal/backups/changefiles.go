@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 // This file names and lists a registry's change files. The server cannot decrypt a file, so its name carries

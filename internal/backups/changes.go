@@ -7,7 +7,7 @@ import (
 	"io"
 	"io/fs"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/frames"
+	"github.com/dcann/dcann/internal/backups/frames"
 	"github.com/dcann/dcann/registry"
 )
 

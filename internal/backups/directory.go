@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/vfsutil"
 )
 
 // directory is a store on a disk or a network share. It is never created, because its disk may not be mounted.
@@ -79,7 +79,7 @@ func (d *directory) remove(ctx context.Context, name string) error {
 func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 	var free uint64
 	err := d.disk.do(ctx, func() (err error) {
-		free, err = files.Free(d.dir)
+		free, err = vfsutil.Free(d.dir)
 		return err
 	})
 	return err != nil || free >= d.minFree+uint64(size)

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/s3"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // Env is what every backup and restore needs from its caller.
@@ -34,5 +34,5 @@ func Usagef(format string, args ...any) error {
 // orders them by date. A fast command therefore waits, so that the next command's file does not get too early a date.
 func (e Env) WaitUntil(ctx context.Context, t time.Time) {
 	const limit = 2 * time.Second // the clock may have been set back
-	sleep.For(ctx, min(t.Sub(e.Now()), limit))
+	timeutil.Sleep(ctx, min(t.Sub(e.Now()), limit))
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/bytesize"
+	"github.com/dcann/dcann/internal/bytesize"
 )
 
 // This file makes the extra full backup that restarts the chain of change files after a gap.

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/s3"
 )
 
 // This file makes a full backup.

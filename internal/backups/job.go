@@ -8,7 +8,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 )
 
 // job is one run of a backup command.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
 // The whole copy needs a multipart upload.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 // This file reassembles journals from their pieces.

@@ -6,7 +6,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 // Source is a running server.

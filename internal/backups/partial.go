@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/bytesize"
-	"github.com/dcann/dcann/internal/plumbing/outfile"
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/bytesize"
+	"github.com/dcann/dcann/internal/outfile"
+	"github.com/dcann/dcann/internal/vfsutil"
 )
 
 // Partial marks the name of an unfinished backup. It is followed by the lock scope and the writer's process ID.
@@ -164,7 +164,7 @@ type spaceGuard struct {
 
 func (g *spaceGuard) Write(p []byte) (int, error) {
 	if g.untilCheck <= 0 {
-		free, err := files.Free(g.dir)
+		free, err := vfsutil.Free(g.dir)
 		if err == nil && free < g.minFree { // some network file systems do not know their space
 			return 0, fmt.Errorf("the disk of %s is %w: %s are free, and --min-free is %s: free some space, or use another disk",
 				g.dir, errTooFull, bytesize.Format(int64(free)), bytesize.Format(int64(g.minFree)))

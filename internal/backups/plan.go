@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 // This file chooses the files of a restore by their names. It does no I/O.

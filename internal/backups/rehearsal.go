@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/bytesize"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/bytesize"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/vfsutil"
 )
 
 // Rehearsal is a test restore.
@@ -30,7 +30,7 @@ type Rehearsal struct {
 
 	keyChecked *bool // of the findings, for Record
 
-	free func(dir string) (bytes uint64, _ error) // nil means files.Free
+	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.Free
 }
 
 // Findings describe a copy that a rehearsal has restored and checked.
@@ -48,7 +48,7 @@ type Findings struct {
 // directory. data is the data directory of the real server, or empty.
 func (r *Rehearsal) Run(ctx context.Context, data string, restore restoreFunc) error {
 	if r.free == nil {
-		r.free = files.Free
+		r.free = vfsutil.Free
 	}
 	if r.Unattended {
 		return r.runUnattended(ctx, data, restore)
@@ -117,7 +117,7 @@ func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Co
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		defer cancel()
-		for full == nil && sleep.For(ctx, 50*time.Millisecond) {
+		for full == nil && timeutil.Sleep(ctx, 50*time.Millisecond) {
 			full = r.checkSpace(dir)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 func newRehearsal(dir string) *Rehearsal {

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/service"
 )
 
 // This file implements the test restore that a timer runs. Nobody reads its output, so it validates the result and records

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // The backoff after a failed run doubles from minBackoff to maxBackoff.
@@ -80,7 +80,7 @@ func (o *Output) lastRegular(ctx context.Context) time.Time {
 // repeat calls run after the pause, and then at each interval, until ctx ends. It retries a failed run sooner.
 func (o *Output) repeat(ctx context.Context, pause, interval time.Duration, run func() error) {
 	backoff := minBackoff
-	for sleep.For(ctx, pause) {
+	for timeutil.Sleep(ctx, pause) {
 		began := time.Now()
 		err := run()
 		switch {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/registry"
 )
 

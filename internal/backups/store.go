@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/s3"
 )
 
 // store is a directory or a bucket with backups. A file appears whole or not at all. All methods are safe for concurrent use, and

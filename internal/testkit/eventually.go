@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // Patience is how long Eventually and Until wait. It is long, because the machine may be busy.
@@ -60,7 +60,7 @@ func Poll(ctx context.Context, patience time.Duration, try func() error) error {
 
 		// The pause grows with the wait and with the cost of a try, so that polling leaves the processors to the servers.
 		pause := min(max(2*time.Millisecond, waited/100, time.Since(tried)), 300*time.Millisecond)
-		if !sleep.For(ctx, pause) {
+		if !timeutil.Sleep(ctx, pause) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 	}

@@ -3,7 +3,7 @@ package api
 import (
 	"net/http"
 
-	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/limit"
 )
 
 // FromPage reports whether a web page made the request, according to the headers that browsers send to

@@ -1,7 +1,7 @@
 package api
 
 import (
-	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )

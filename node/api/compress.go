@@ -10,7 +10,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/limit"
 )
 
 // Long responses are compressed if the client asks for it (RFC 9110, section 12.5.3): batches, bundles, histories, organisations,

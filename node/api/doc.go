@@ -12,7 +12,4 @@
 //
 // Most requests read a passport whose response is cached. That hot path (identifier in resolution.go, send in cache.go) uses
 // no goroutine, timer, context value or log line, and its header values are formatted when the response is rendered.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package api

@@ -15,11 +15,11 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/limit"
-	"github.com/dcann/dcann/internal/plumbing/peertext"
-	"github.com/dcann/dcann/internal/plumbing/requestid"
-	"github.com/dcann/dcann/internal/plumbing/requestlog"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/httpheader"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/node/internal/peertext"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -255,7 +255,7 @@ func (s *sharedState) lineProblem(requestID string, err error) wire.Problem {
 }
 
 // instance returns the URI of a request for a problem document.
-func instance(requestID string) string { return requestid.URN + requestID }
+func instance(requestID string) string { return httpheader.RequestURN + requestID }
 
 // unreadKey is set in an echo.Context if the body was not read to its end.
 const unreadKey = "unread"

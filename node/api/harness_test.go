@@ -24,10 +24,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/cluster"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -68,7 +68,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 
 	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClocks{}}
 	if options.signer != nil {
-		member.Notary = &notary.Notary{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
+		member.Notary = &logsigner.Notary{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
 	}
 
 	cl, err := cluster.Open(t.Context(), member, store, nil, slog.New(slog.DiscardHandler))

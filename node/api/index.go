@@ -11,10 +11,10 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/internal/core/explorer"
-	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/node/explorer"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // This file serves the home page. It shows only what /readyz, the registry's description and the published checkpoint make

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"sync/atomic"
 
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // localState gives a node's handlers access to its replica and to Raft. Its methods report how fresh the replica is (asof.go),

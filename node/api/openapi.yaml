@@ -4359,7 +4359,7 @@ components:
         protocol: {type: string, description: The protocol of a `VaultProvider` endpoint.}
   # The examples are requests to `dcann demo` and its responses, unchanged. The errors that a demo does not produce are
   # those of wire.ProblemOf.
-  # internal/repocheck validates them against their schemas, and verifies their signatures.
+  # scripts/repocheck validates them against their schemas, and verifies their signatures.
   examples:
     Passport:
       summary: A passport, from a resolver

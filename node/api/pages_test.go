@@ -14,11 +14,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 

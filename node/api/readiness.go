@@ -6,8 +6,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/internal/plumbing/readiness"
-	listener "github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/readiness"
+	listener "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/wire"
 )
 

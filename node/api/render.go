@@ -3,8 +3,8 @@ package api
 import (
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/node/internal/didproblem"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -14,8 +13,8 @@ import (
 const failedResolutionKey = "failed resolution"
 
 // problemBody returns the body for a problem. For a request of DID Resolution, it also has the members of the failed result.
-func problemBody(c echo.Context, p wire.Problem) didproblem.Body {
-	body := didproblem.Body{Problem: p}
+func problemBody(c echo.Context, p wire.Problem) DIDProblem {
+	body := DIDProblem{Problem: p}
 	r := c.Request()
 	if !strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) || p.Status == http.StatusMethodNotAllowed {
 		return body
@@ -28,9 +27,9 @@ func problemBody(c echo.Context, p wire.Problem) didproblem.Body {
 	}
 
 	if req.dereferences() {
-		body.Dereferencing = didproblem.Dereferencing(p)
+		body.Dereferencing = DereferencingProblem(p)
 	} else {
-		body.Resolution = didproblem.Resolution(p)
+		body.Resolution = ResolutionProblem(p)
 	}
 	return body
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/internal/plumbing/limit"
-	"github.com/dcann/dcann/internal/plumbing/requestid"
-	"github.com/dcann/dcann/internal/plumbing/requestlog"
+	"github.com/dcann/dcann/internal/httpheader"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -87,7 +87,7 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 func describeRequest(c echo.Context, rt *route) {
 	w := c.Response().Writer
 	requestlog.SetRoute(w, rt.name)
-	if c.Request().Header[requestid.Header] != nil {
+	if c.Request().Header[httpheader.RequestID] != nil {
 		requestlog.ID(w) // the response replaces an invalid ID
 	}
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 

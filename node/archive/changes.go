@@ -14,8 +14,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/formatversion"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/node/state"
 )
 
 // This file writes and reads a change file: a range of applied Raft entries. The package comment has the format.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 var (

@@ -52,7 +52,4 @@
 //   - 32 bytes: SHA-256 of all bytes before.
 //
 // Start reading at Header (header.go); source.go writes, receiver.go reads.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package archive

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/vfsutil"
 )
 
 // Limits restrict what a receiver accepts. The zero value accepts every archive that fits on the disk.
@@ -350,7 +350,7 @@ func (r *Receiver) truncatedError() error {
 
 // publish renames the temporary directory to dir. The order of the syncs ensures that a crash leaves dir complete or absent.
 func (r *Receiver) publish() error {
-	if err := files.SyncDir(r.fs, r.tempDir); err != nil {
+	if err := vfsutil.SyncDir(r.fs, r.tempDir); err != nil {
 		return err
 	}
 
@@ -361,7 +361,7 @@ func (r *Receiver) publish() error {
 		return err
 	}
 
-	if err := files.SyncDir(r.fs, r.fs.PathDir(r.dir)); err != nil {
+	if err := vfsutil.SyncDir(r.fs, r.fs.PathDir(r.dir)); err != nil {
 		return errors.Join(err, r.fs.RemoveAll(r.dir))
 	}
 	return nil

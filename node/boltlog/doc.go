@@ -10,7 +10,4 @@
 //
 // Open migrates a file that an earlier release wrote last (legacy.go). node/raftlog/DESIGN.md has the reasons. Start
 // reading at File.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package boltlog

@@ -1,8 +1,5 @@
 // Package clock reads the clocks of this machine, and checks whether the wall clock can be trusted (Watch). The node
 // reads the time through this package wherever a wrong clock could do harm, so that tests can inject wrong clocks.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package clock
 
 import "time"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
@@ -309,7 +309,7 @@ func (w *Watch) Save() error {
 
 	text, err := json.Marshal(state)
 	if err == nil {
-		err = files.Replace(w.path, text, 0o600)
+		err = vfsutil.Replace(w.path, text, 0o600)
 	}
 	if err != nil {
 		w.mu.Lock()

@@ -13,9 +13,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/maintenance"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 )
 
 // mustBlockLiveness requires that Alive does not answer while a loop of n is stuck, and that it succeeds after free
@@ -154,7 +154,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		r1 := f.add("r1", true)
 		r1.start()
-		n1.mustJoin(t, calls.Peer{Name: r1.name, Address: r1.address}, true)
+		n1.mustJoin(t, peerrpc.Peer{Name: r1.name, Address: r1.address}, true)
 
 		f.waitSettled()
 		f.mustBeAlive()

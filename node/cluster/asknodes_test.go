@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // newSlowTimeoutNet is a network on which calls to a machine without power are not refused. They get no answer, for
 // longer than a starting node asks.
 func newSlowTimeoutNet() *memNet {
 	n := newNet()
-	n.timeout = 2 * begin.AskTimeout
+	n.timeout = 2 * startup.AskTimeout
 	return n
 }
 
@@ -28,7 +28,7 @@ func TestJoinSucceedsWhileOneMemberIsUnreachable(t *testing.T) {
 		f.net.isolate("n1")
 		f.net.cut("n1", "n4")
 		f.add("n4", false).start() // false: a voter, not a replica
-		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		leader.mustJoin(t, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 	})
 }
 
@@ -98,14 +98,14 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 		all := f.createPassports("n1", 10)
 		leader := f.waitSettled()
 		f.add("n4", false).start()
-		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		leader.mustJoin(t, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 
 		// A node's settings name only the founders n1 to n3, so n5 does not know the leader n4.
 		leader = f.makeLeader("n4")
 		n5 := f.add("n5", false)
 		f.net.setAdmits(f.admits)
 		n5.start()
-		leader.mustJoin(t, calls.Peer{Name: "n5", Address: addressOf("n5")}, false)
+		leader.mustJoin(t, peerrpc.Peer{Name: "n5", Address: addressOf("n5")}, false)
 		f.mustHavePassports("n5", all...)
 		testkit.Eventually(t, "n5 knows n4 from the Raft configuration", func() bool {
 			return len(n5.node().others.Told()) == 0 && n5.node().Knows("n4")
@@ -122,7 +122,7 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 		n3 := f.server("n3")
 		n3.halt()
 		f.add("n4", false).start()
-		f.leader().mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		f.makeLeader("n4")
 		all := f.createPassports("n4", 10)
 
@@ -143,5 +143,5 @@ func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
 		return n.Knows(from)
 	}
-	return slices.ContainsFunc(f.founders, func(p calls.Peer) bool { return p.Name == from })
+	return slices.ContainsFunc(f.founders, func(p peerrpc.Peer) bool { return p.Name == from })
 }

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/archive"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 )
 
 // Backup returns a consistent snapshot of the state. The caller reads it as an archive (node/archive) and closes it. The
@@ -42,7 +42,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 
 	if err := c.checkHasData(); err != nil {
 		if hasEntries, _ := c.data.HasBegun(); stale && hasEntries {
-			return nil, calls.Unavailable("this node has no data yet in its state, but its Raft log has entries: " +
+			return nil, peerrpc.Unavailable("this node has no data yet in its state, but its Raft log has entries: " +
 				"wait until it is ready or, if the majority is lost, keep them with dcann cluster recover")
 		}
 		return nil, err
@@ -53,7 +53,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 // checkHasData refuses a state without its first policy, which names the country and comes before all records.
 func (c *Cluster) checkHasData() error {
 	if c.data.State.Policy() == nil {
-		return calls.Unavailable("this node has no data yet: wait until it is ready")
+		return peerrpc.Unavailable("this node has no data yet: wait until it is ready")
 	}
 	return nil
 }
@@ -76,9 +76,9 @@ func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
 
 func (c *Cluster) incompleteBackupError(cause error) error {
 	if c.self.IsRemoved() {
-		return calls.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.self.RemovedError())
+		return peerrpc.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.self.RemovedError())
 	}
-	return calls.Unavailable("this node cannot confirm that it has all that was acknowledged, and a backup of it may lack some: "+
+	return peerrpc.Unavailable("this node cannot confirm that it has all that was acknowledged, and a backup of it may lack some: "+
 		"ask another, or for a stale one (--stale): %v", cause)
 }
 

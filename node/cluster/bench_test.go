@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // BenchmarkSubmit measures 256 wallets that create passports. The operations are signed before, and each

@@ -10,12 +10,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // WriteChanges writes the applied Raft entries after the index after to w, as a change file (node/archive). term is
@@ -67,7 +67,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 		return h, err
 	}
 	if diverged {
-		return h, calls.Unavailable("the registry has had %s since its restore or recovery: wait until it is ready", cause.PhraseNoLeader)
+		return h, peerrpc.Unavailable("the registry has had %s since its restore or recovery: wait until it is ready", cause.PhraseNoLeader)
 	}
 
 	for {
@@ -90,7 +90,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 // checkLogContinues returns nil if the log has all entries that h declares, and they follow an entry of this term.
 func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader, term uint64) error {
 	if h.After > h.Index && h.Stale {
-		return calls.Unavailable("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
+		return peerrpc.Unavailable("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
 			h.Index, h.After)
 	}
 	if h.After > h.Index {

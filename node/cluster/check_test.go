@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 

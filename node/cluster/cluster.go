@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/handover"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -17,9 +15,11 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -31,8 +31,8 @@ type Cluster struct {
 	participation *lifecycle.Participation
 	raft          *lifecycle.Raft
 	transport     *transport.Base
-	data          *begin.Data
-	others        *begin.Others
+	data          *startup.Data
+	others        *startup.Others
 	machine       *fsm.Machine
 
 	// The paths of a write and of a read.
@@ -146,7 +146,7 @@ func (c *Cluster) WaitReady(ctx context.Context) error { return c.freshness.wait
 // A new voter first catches up as a nonvoter, because a voter counts for the quorum (DESIGN 9). Join returns when the node
 // votes. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted later. A
 // replica, which only serves reads, never votes: Join returns as soon as it is a member.
-func (c *Cluster) Join(ctx context.Context, p calls.Peer, replica bool) error {
+func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, replica bool) error {
 	return c.changer.Join(ctx, p, replica)
 }
 
@@ -230,7 +230,7 @@ func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 // Objections returns the objections that keep the registry's transparency log from being signed. Witnesses are external servers
 // that cosign that log, and a witness objects if it has cosigned a version that the log does not extend. Only voters know of
 // objections.
-func (c *Cluster) Objections() []notary.Objection {
+func (c *Cluster) Objections() []logsigner.Objection {
 	release, err := c.life.AcquireState()
 	if err != nil {
 		return nil
@@ -243,7 +243,7 @@ func (c *Cluster) Objections() []notary.Objection {
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
 // Overrule sets aside a witness's objection. The other voters learn of that before the transparency log is signed again.
-// The errors are those of notary.Objections.Overrule.
+// The errors are those of logsigner.Objections.Overrule.
 func (c *Cluster) Overrule(witness string) error {
 	release, err := c.life.AcquireState()
 	if err != nil {

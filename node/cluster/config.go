@@ -8,18 +8,18 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // The defaults of Config.
@@ -148,14 +148,14 @@ type Config struct {
 
 	// Net connects this node to the others. nil: this node is alone, and the only voter for as long as Net is
 	// nil.
-	Net calls.Network
+	Net peerrpc.Network
 
 	// NetFault returns a cause on this machine that cuts it off from the others, such as an expired certificate. Clients see the
 	// error. It must not block. Default: there is none.
 	NetFault func() error
 
 	// Profile describes this node for Cluster.Profiles. It may be nil.
-	Profile func() calls.Profile
+	Profile func() peerrpc.Profile
 
 	// Address is where the other nodes reach this node, host:port. It is needed with Net.
 	Address string
@@ -164,7 +164,7 @@ type Config struct {
 	// When all founders answer and none of them has data, they begin a cluster. A node that is not a founder
 	// asks them whether it was joined. An address here takes precedence over the one in the Raft
 	// configuration.
-	Nodes []calls.Peer
+	Nodes []peerrpc.Peer
 
 	// Replica says that this node never votes. It serves reads.
 	Replica bool
@@ -177,10 +177,10 @@ type Config struct {
 	CompareEvery time.Duration
 
 	// Notary signs the checkpoints of the log. nil: nothing is published while this node leads.
-	Notary *notary.Notary
+	Notary *logsigner.Notary
 
 	// Witnesses returns the trust file that lists the witnesses to ask for cosignatures, or nil if there are none;
-	// see notary.NewWitnesses. It returns the same value until the list changes. Default: no witnesses.
+	// see logsigner.NewWitnesses. It returns the same value until the list changes. Default: no witnesses.
 	// QuorumWait is how long a checkpoint waits for a quorum of cosignatures.
 	Witnesses  func(registry.Country) (*proof.Trust, http.RoundTripper)
 	QuorumWait time.Duration
@@ -244,7 +244,7 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.RewriteEvery, c.EraseWithin/3)
 
 	setDefault(&c.CompareEvery, DefaultCompareEvery)
-	setDefault(&c.QuorumWait, notary.QuorumWait)
+	setDefault(&c.QuorumWait, logsigner.QuorumWait)
 	setDefault(&c.MaxUnsealed, DefaultMaxUnsealed)
 
 	if c.OnWait == nil {
@@ -279,8 +279,8 @@ func (c Config) withDefaults() Config {
 }
 
 // beginConfig returns the settings that a node needs before Raft runs.
-func (c Config) beginConfig() begin.Config {
-	return begin.Config{
+func (c Config) beginConfig() startup.Config {
+	return startup.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
 		HeartbeatTimeout: c.HeartbeatTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
 		FoundingRequested: c.FoundingRequested,
@@ -303,7 +303,7 @@ func (c Config) Validate() error {
 	switch {
 	case c.Dir == "":
 		return fmt.Errorf("cluster: Dir is empty: expected the directory of the Raft log")
-	case !calls.IsName(c.Name):
+	case !peerrpc.IsName(c.Name):
 		return fmt.Errorf("cluster: Name %q: expected 1 to 63 of a-z, 0-9, . and -", c.Name)
 	case c.Pipeline < 1 || c.Pipeline > maxAppendBatches:
 		return fmt.Errorf("cluster: Pipeline is %d: expected 1 to %d", c.Pipeline, maxAppendBatches)
@@ -334,7 +334,7 @@ func (c Config) validateNodes() error {
 		return nil
 	}
 
-	self := calls.Peer{Name: c.Name, Address: c.Address}
+	self := peerrpc.Peer{Name: c.Name, Address: c.Address}
 	if err := self.Validate(); err != nil {
 		return fmt.Errorf("cluster: Address: %w", err)
 	}
@@ -345,7 +345,7 @@ func (c Config) validateNodes() error {
 }
 
 // CheckNodes refuses a list of founding members (Config.Nodes) that cannot be right for the node called name.
-func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
+func CheckNodes(nodes []peerrpc.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
 		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +
 			"on a node that joins later, some current members")

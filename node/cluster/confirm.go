@@ -1,6 +1,6 @@
 package cluster
 
-// This file has both sides of calls.MethodConfirm, with which a leader confirms that it has not been deposed.
+// This file has both sides of peerrpc.MethodConfirm, with which a leader confirms that it has not been deposed.
 
 import (
 	"context"
@@ -9,11 +9,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
-var errUnconfirmed = calls.Unavailable("leadership was not confirmed by a majority: try again")
+var errUnconfirmed = peerrpc.Unavailable("leadership was not confirmed by a majority: try again")
 
 type confirmReply struct {
 	Term uint64 `cbor:"1,keyasint"` // the voter's current term
@@ -54,7 +54,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 			}
 		case <-ticker.C:
 			if r.leadership.Leading() != term { // deposed meanwhile: stop waiting
-				return r.leadership.Explain(calls.ErrNoLeader)
+				return r.leadership.Explain(peerrpc.ErrNoLeader)
 			}
 		case <-ctx.Done():
 			return errUnconfirmed
@@ -93,14 +93,14 @@ func (r *reads) queryTerm(name string) uint64 {
 	defer cancel()
 
 	var reply confirmReply
-	if err := r.others.Call(ctx, name, calls.MethodConfirm, calls.None{}, &reply); err != nil {
+	if err := r.others.Call(ctx, name, peerrpc.MethodConfirm, peerrpc.None{}, &reply); err != nil {
 		return 0
 	}
 	return reply.Term
 }
 
 // handleConfirm answers a leader's queryTerm.
-func (r *reads) handleConfirm(context.Context, calls.None) (confirmReply, error) {
+func (r *reads) handleConfirm(context.Context, peerrpc.None) (confirmReply, error) {
 	return confirmReply{Term: r.raft.CurrentTerm()}, nil
 }
 

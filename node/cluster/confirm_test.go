@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // watchedNet is a Network that counts the confirm calls ("questions") that its node sends and answers. A leader
 // sends them to the voters before a linearizable read.
 type watchedNet struct {
-	calls.Network
+	peerrpc.Network
 	mu        sync.Mutex
 	asked     map[string]int // by the name of the voter; includes open questions
 	open      map[string]int
@@ -23,10 +23,10 @@ type watchedNet struct {
 	cancelled int // questions that the asking node gave up
 }
 
-func (w *watchedNet) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+func (w *watchedNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := w.Network.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 		reply, err := answer(ctx, from, method, request)
-		if method == calls.MethodConfirm {
+		if method == peerrpc.MethodConfirm {
 			w.update(func() { w.answered++ })
 		}
 		return reply, err
@@ -48,12 +48,12 @@ func (w *watchedNet) check(condition func() bool) bool {
 }
 
 type watchedLinks struct {
-	calls.Links
+	peerrpc.Links
 	net *watchedNet
 }
 
 func (l *watchedLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method != calls.MethodConfirm {
+	if method != peerrpc.MethodConfirm {
 		return l.Links.Call(ctx, name, method, request)
 	}
 	w := l.net

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
+	realwitness "github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/notary"
-	realwitness "github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -33,7 +33,7 @@ type witnessGroup struct {
 // newWitnessGroup starts n witnesses, named w0, w1 and so on, and a trust policy that requires quorum of them.
 func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
 	ws := &witnessGroup{keyModule: keyModule{Signer: testkit.Key()}}
-	text := "log " + rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public())) + "\n"
+	text := "log " + rogue.Must(logsigner.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public())) + "\n"
 	names := ""
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {
@@ -126,7 +126,7 @@ func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 		p := n.st.Log().Published()
 		return p != nil && uint64(p.Size) > position
 	})
-	return ws.trust.IsQuorum(notary.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
+	return ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
 }
 
 // Two of five witnesses must cosign, and only two work. That is enough, also after a change of leader.
@@ -141,7 +141,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 			f.createPassports(f.leader().cfg.Name, 3)
 
 			// Each signature line begins with a dash: one of the log, and two of the witnesses.
-			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
+			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, p.Checkpoint)) {
 				t.Errorf("want a checkpoint with three signatures and a quorum, got:\n%s", p.Note)
 			}
 			f.server(f.leader().cfg.Name).halt()

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/history"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -189,7 +189,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 	kind := registry.KindOf(err)
 	switch {
 	// After a power failure, or if the write may have reached a leader, the client cannot know the outcome.
-	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
+	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, peerrpc.ErrNoLeader):
 		e.Outcome, e.Return = history.Unknown, history.Open
 		sim.counts.unknown.Add(1)
 	case err == nil:

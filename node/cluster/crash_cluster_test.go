@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/history"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -205,7 +205,7 @@ func (sim *simulation) bootstrap() {
 		defer cancel()
 		l := sim.anyLeader()
 		if l == nil {
-			return calls.ErrNoLeader
+			return peerrpc.ErrNoLeader
 		}
 		return l.prepare(ctx)
 	})
@@ -226,11 +226,11 @@ func (sim *simulation) anyLeader() *node {
 func (sim *simulation) joinAll() error {
 	l := sim.anyLeader()
 	if l == nil {
-		return calls.ErrNoLeader
+		return peerrpc.ErrNoLeader
 	}
 
 	for _, srv := range sim.servers {
-		if begin.IsMember(l.members(), srv.name) {
+		if startup.IsMember(l.members(), srv.name) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)

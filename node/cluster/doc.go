@@ -1,8 +1,8 @@
-// Package cluster replicates the state machine of registry/state over a Raft cluster and makes it durable (DESIGN 9). It owns
+// Package cluster replicates the state machine of node/state over a Raft cluster and makes it durable (DESIGN 9). It owns
 // the Raft log, proposes submitted writes, forwards what only the leader can do, and says whether a read is fresh enough. A
 // node works alone, or with others over a Network.
 //
-// Open (start.go) starts a node, after package node/begin has founded or joined a cluster and checked the data. Cluster
+// Open (start.go) starts a node, after package node/startup has founded or joined a cluster and checked the data. Cluster
 // (cluster.go) is the facade of the running node, and parts.go connects its parts.
 //
 // A write passes through these files:
@@ -21,7 +21,4 @@
 //
 // DESIGN.md beside this file has a map of these packages, the rules that keep a crash from losing anything, and the known
 // hazards of the Raft library with their guards. Start reading at Cluster.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package cluster

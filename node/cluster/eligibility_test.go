@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -33,7 +33,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 
 				// n4 joins as a replica (the argument true), for which it needs no key.
 				f.makeLeader("n1")
-				n4, peer, follower := f.add("n4", true), calls.Peer{Name: "n4", Address: addressOf("n4")}, f.server("n2").node()
+				n4, peer, follower := f.add("n4", true), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, f.server("n2").node()
 				n4.start()
 				follower.mustJoin(t, peer, true)
 				f.mustPublish()

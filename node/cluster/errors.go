@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"syscall"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,7 +22,7 @@ var (
 	errOutcomeUnknown = &registry.Error{
 		Kind:       registry.Unavailable,
 		Detail:     "outcome unknown, safe to retry: the same signed object is never applied twice",
-		RetryAfter: calls.RetryAfter,
+		RetryAfter: peerrpc.RetryAfter,
 	}
 	errDiskFailing = &registry.Error{
 		Kind:       registry.Unavailable,

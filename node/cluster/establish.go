@@ -7,12 +7,12 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 )
 
 // establishRetryInterval is how often a leader that may not propose tries again to establish its leadership.
@@ -151,8 +151,8 @@ func (l *leadership) allSupportMaxLevel() bool {
 			continue
 		}
 
-		var hello begin.HelloReply
-		err := l.others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
+		var hello startup.HelloReply
+		err := l.others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
 		if err != nil || hello.MaxLevel < state.MaxLevel {
 			return false
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -61,7 +61,7 @@ func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 				// The new configuration counts at once. It is never committed, because there is no b.
 				n.raft.AddVoter("b", "b", 0, 0)
 				testkit.Eventually(t, "there is another voter", func() bool {
-					return !begin.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
+					return !startup.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
 				})
 			}
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // server is what one node runs on: its disks, and the node that runs on them now. Like package node, it opens

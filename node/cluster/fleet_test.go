@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -25,7 +25,7 @@ import (
 type fleet struct {
 	t        testing.TB
 	net      *memNet
-	founders []calls.Peer
+	founders []peerrpc.Peer
 	change   func(name string, c *Config) // changes a node's settings; may be nil
 	servers  []*server
 	log      fleetLog
@@ -70,7 +70,7 @@ func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *
 	f.reopens = func(_ *server, why error) bool { return errors.Is(why, fsm.ErrReplaced) || errors.Is(why, ErrForgot) }
 	for i := range n {
 		name := fmt.Sprintf("n%d", i+1)
-		f.founders = append(f.founders, calls.Peer{Name: name, Address: addressOf(name)})
+		f.founders = append(f.founders, peerrpc.Peer{Name: name, Address: addressOf(name)})
 		f.add(name, false)
 	}
 	t.Cleanup(func() {
@@ -289,7 +289,7 @@ func (f *fleet) makeLeader(name string) *node {
 }
 
 // mustJoin makes p a member through node n. Like an operator, it retries while the registry is unavailable.
-func (n *node) mustJoin(t testing.TB, p calls.Peer, replica bool) {
+func (n *node) mustJoin(t testing.TB, p peerrpc.Peer, replica bool) {
 	t.Helper()
 	testkit.Eventually(t, p.Name+" is a member", func() bool {
 		err := n.Join(timeoutContext(t), p, replica)

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/handover"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -18,6 +17,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // tickInterval is how often the follower loop runs. Other short polls use it too.
@@ -32,8 +32,8 @@ type follower struct {
 	cfg          *Config
 	life         *lifecycle.Lifetime
 	raft         *lifecycle.Raft
-	data         *begin.Data
-	others       *begin.Others
+	data         *startup.Data
+	others       *startup.Others
 	machine      *fsm.Machine
 	leadership   *leadership
 	reads        *reads

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // n1 was recovered, and n2 was joined to it. The former members still count n2 as a member. n2 must drop
@@ -44,7 +44,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		f.write("n1", op)
 		n2.wipe()
 		n2.start()
-		n1.node().mustJoin(t, calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
+		n1.node().mustJoin(t, peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		f.mustHavePassports("n2", p)
 
 		// The other three come back with their old data. They are a majority of the former five.
@@ -79,7 +79,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		n3.halt()
 		n3.wipe()
 		n3.start()
-		n2.node().mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+		n2.node().mustJoin(t, peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		f.mustHavePassports("n3", p)
 
 		n1.halt()
@@ -106,13 +106,13 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
 		// This node is called a, and is a member. Its log has either not reached the recovery's entry, or has.
-		notReached := &begin.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
-		reached := &begin.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
+		notReached := &startup.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
+		reached := &startup.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 
 		// Term 5 is from before the recovery.
 		for _, tt := range []struct {
 			name     string
-			recovery *begin.RecoveryRecord
+			recovery *startup.RecoveryRecord
 			sender   string
 			q        raft.WithRPCHeader
 			refused  bool

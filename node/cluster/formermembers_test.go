@@ -11,10 +11,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -25,7 +25,7 @@ func (s *server) recover() {
 	if err != nil {
 		s.f.t.Fatal(err)
 	}
-	if _, err := Recover(s.f.t.Context(), s.config(s.dir), stateDir, begin.RecoverOptions{}); err != nil {
+	if _, err := Recover(s.f.t.Context(), s.config(s.dir), stateDir, startup.RecoverOptions{}); err != nil {
 		s.f.t.Fatal(err)
 	}
 	s.start()
@@ -76,7 +76,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 
 		refused := func(parts ...string) {
 			t.Helper()
-			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, begin.RecoverOptions{})
+			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, startup.RecoverOptions{})
 			if !errors.Is(err, registry.Conflict) {
 				t.Fatalf("recover beside a majority: got %v, want a refusal as conflict", err)
 			}
@@ -95,7 +95,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 		f.server("n3").recover()
 		f.leader("n1", "n2")
 		refused("n3 answered", "n3 goes on without n1")
-		if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, begin.RecoverOptions{Force: true}); err != nil {
+		if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, startup.RecoverOptions{Force: true}); err != nil {
 			t.Errorf("forced recovery: got %v, want nil", err)
 		}
 	})
@@ -125,7 +125,7 @@ func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, begin.RecoverOptions{})
+		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, startup.RecoverOptions{})
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), "with node n1, 3 of the 5 that vote are there") {
 			t.Errorf("recovery while three of five voters are alive: got %v, want a Conflict that counts them", err)
 		}
@@ -204,7 +204,7 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 			s.halt()
 			s.wipe()
 			s.start()
-			n1.node().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+			n1.node().mustJoin(t, peerrpc.Peer{Name: name, Address: addressOf(name)}, false)
 			f.mustHavePassports(name, p)
 		}
 
@@ -234,7 +234,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			return l.Term
 		}
 
-		r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
+		r := &startup.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
 		filter := n.newFormerMembers(r)
 
 		// A message is accepted if it proves that the sender's log has the recovery's entry ("the entry" below). prev
@@ -326,12 +326,12 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 
 // answersProbe answers every probe with hello.
 type answersProbe struct {
-	calls.Links
-	hello begin.HelloReply
+	peerrpc.Links
+	hello startup.HelloReply
 }
 
 func (p answersProbe) Probe(context.Context, string, string, string, []byte) ([]byte, error) {
-	return calls.Reply(p.hello, nil)
+	return peerrpc.Reply(p.hello, nil)
 }
 
 // A node that still has its data from before a recovery is not joined. If it were, its messages would be
@@ -343,8 +343,8 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 		// Begun says that the probed node has data. n2 is a former member, and n4 is not.
 		for _, begun := range []bool{true, false} {
 			m := *n.changer.Prober
-			m.Links = answersProbe{hello: begin.HelloReply{Begun: begun}}
-			record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
+			m.Links = answersProbe{hello: startup.HelloReply{Begun: begun}}
+			record, err := peerrpc.Encode(startup.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
 			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 				t.Fatal(err)
 			}
@@ -381,7 +381,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 		n2.start()
 		joined := make(chan error, 1)
 		go func() {
-			joined <- n1.node().Join(timeoutContext(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
+			joined <- n1.node().Join(timeoutContext(t), peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		}()
 		testkit.Eventually(t, "n2 is admitted", func() bool { return n2.node() != nil })
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/internal/peertext"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -26,11 +26,11 @@ func (n *memNet) recordForwards() (since func() []submitRequest) {
 	var mu sync.Mutex
 	var sent []submitRequest
 	n.onCall = func(_, _, method string, request []byte) error {
-		if method != calls.MethodSubmit {
+		if method != peerrpc.MethodSubmit {
 			return nil
 		}
 		var r submitRequest
-		err := calls.Decode(request, &r)
+		err := peerrpc.Decode(request, &r)
 		mu.Lock()
 		defer mu.Unlock()
 		sent = append(sent, r)
@@ -125,7 +125,7 @@ func TestFailedForwardIsCounted(t *testing.T) {
 		network := newNet()
 		faults := make(chan error, 1)
 		network.onCall = func(_, _, method string, _ []byte) error {
-			if method != calls.MethodSubmit {
+			if method != peerrpc.MethodSubmit {
 				return nil
 			}
 			select {
@@ -137,7 +137,7 @@ func TestFailedForwardIsCounted(t *testing.T) {
 		}
 
 		f := startClusterOn(t, 3, network, inMemory, nil)
-		for _, fault := range []error{errors.New("connection lost"), calls.ErrNotSent} {
+		for _, fault := range []error{errors.New("connection lost"), peerrpc.ErrNotSent} {
 			follower := f.server(f.followers(f.waitSettled())[0]).node()
 			before := follower.Status().ForwardErrors
 			faults <- fault
@@ -162,7 +162,7 @@ func TestFailedForwardNamesClosedConnection(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				network := newNet()
 				network.onCall = func(_, _, method string, _ []byte) error {
-					if method == calls.MethodSubmit {
+					if method == peerrpc.MethodSubmit {
 						return fault
 					}
 					return nil
@@ -209,7 +209,7 @@ func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		r := f.add("r1", true)
 		r.start()
-		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
 
 		f.net.delay("*", "*", 3*time.Millisecond)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // waitsBeforeFounding returns a change of settings. If wait is set, nodes wait for greetings before they
@@ -31,7 +31,7 @@ func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))
 		for _, name := range []string{"n2", "n3"} {
 			f.add(name, false).start()
-			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+			f.leader().mustJoin(t, peerrpc.Peer{Name: name, Address: addressOf(name)}, false)
 		}
 
 		all := f.createPassports("n1", 10)
@@ -62,7 +62,7 @@ func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
 		f := startCluster(t, 1, func(_ string, c *Config) { c.Founded = founded.Load() })
 		for _, name := range []string{"n2", "n3"} {
 			f.add(name, false).start()
-			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+			f.leader().mustJoin(t, peerrpc.Peer{Name: name, Address: addressOf(name)}, false)
 		}
 
 		passports := f.createPassports("n1", 3)
@@ -90,7 +90,7 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 	f = startClusterOn(t, 3, network, inMemory, change)
 	for _, name := range []string{"n4", "n5"} {
 		f.add(name, false).start()
-		f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: name, Address: addressOf(name)}, false)
 	}
 
 	passports = f.createPassports("n1", 10)
@@ -116,7 +116,7 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 // greeting.
 func (f *fleet) delayGreetings() {
 	founder := func(name string) bool {
-		return slices.ContainsFunc(f.founders, func(p calls.Peer) bool { return p.Name == name })
+		return slices.ContainsFunc(f.founders, func(p peerrpc.Peer) bool { return p.Name == name })
 	}
 	f.net.setAdmits(func(at, from string) bool { return founder(at) == founder(from) })
 	time.AfterFunc(time.Second, func() { f.net.setAdmits(nil) })
@@ -163,7 +163,7 @@ func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 		f := startCluster(t, 1, waitsBeforeFounding(true))
 		for _, name := range []string{"n2", "n3", "n4"} {
 			f.add(name, false).start()
-			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+			f.leader().mustJoin(t, peerrpc.Peer{Name: name, Address: addressOf(name)}, false)
 		}
 
 		passports := f.createPassports("n1", 10)
@@ -177,7 +177,7 @@ func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 			t.Fatal("n1, which is no member any more, has founded a registry of its own")
 		}
 
-		f.leader().mustJoin(t, calls.Peer{Name: "n1", Address: addressOf("n1")}, false)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "n1", Address: addressOf("n1")}, false)
 		f.mustHavePassports("n1", passports...)
 		f.mustAgree()
 	})
@@ -224,7 +224,7 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		r1 := f.add("r1", true)
 		r1.start()
-		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		backedUp := f.createPassports("n1", 5)
 		f.mustHavePassports("r1", backedUp...)
 
@@ -254,7 +254,7 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		f.createPassports("n1", 40)
 		r1.start()
 		// This fails if r1 has exited already.
-		_ = f.leader().Join(timeoutContext(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		_ = f.leader().Join(timeoutContext(t), peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "r1 exits", func() bool { return r1.err() != nil })
 		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
 			t.Errorf("r1 exited with %q, want it to say that the leader is of another history", err)

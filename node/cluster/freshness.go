@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -58,7 +58,7 @@ func (f *freshness) checkBounded() error {
 		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old",
 			age.Round(100*time.Millisecond), MaxContactAge)
 	}
-	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: calls.RetryAfter}
+	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: peerrpc.RetryAfter}
 }
 
 // waitBounded waits until checkBounded returns nil.

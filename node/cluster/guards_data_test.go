@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
@@ -36,7 +36,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 		testkit.Eventually(t, "n4 is a member without a vote", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if leader.Join(ctx, calls.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
+			if leader.Join(ctx, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
 				t.Fatal("Join of an unreachable voter: got nil, want an error")
 			}
 			return f.leader().data.IsNonvoter("n4")

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -156,7 +156,7 @@ func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
 func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, n1, _ := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
-		f.leader("n1").mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		f.leader("n1").mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		ctx, cancel := context.WithTimeout(t.Context(), stuckFor)
 		defer cancel()
 		err := n1.Remove(ctx, "r1")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // An incarnation identifies one history of the journal. Two restores of one backup put different entries at the

@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/raftlog"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // cutLogs makes the states of all running nodes durable, and truncates their logs.
@@ -379,7 +379,7 @@ func TestRecoverFromLostMajority(t *testing.T) {
 				defer f.server(name).mu.Unlock()
 				return f.server(name).waiting != ""
 			})
-			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+			f.leader().mustJoin(t, peerrpc.Peer{Name: name, Address: addressOf(name)}, false)
 			f.mustHavePassports(name, append(all, p)...)
 		}
 		f.mustAgree()

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // childDir names an environment variable. If it is set, the test binary is a node that writes until it is

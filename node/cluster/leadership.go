@@ -10,16 +10,16 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/cluster/internal/handover"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // leadership decides whether this node may propose. Being Raft's leader is not enough: the node must also have a right clock,
@@ -28,8 +28,8 @@ type leadership struct {
 	cfg           *Config
 	life          *lifecycle.Lifetime
 	raft          *lifecycle.Raft
-	data          *begin.Data
-	others        *begin.Others
+	data          *startup.Data
+	others        *startup.Others
 	clocks        *health.Clocks
 	reports       *report.Table
 	self          *membership.Self
@@ -99,7 +99,7 @@ func (l *leadership) applyFailed(err error) error {
 	}
 
 	if lifecycle.NotAppended(err) {
-		return l.Explain(calls.ErrNoLeader)
+		return l.Explain(peerrpc.ErrNoLeader)
 	}
 	return l.Explain(errOutcomeUnknown)
 }
@@ -117,7 +117,7 @@ func (l *leadership) checkedTime() (registry.Millis, error) {
 	}
 
 	l.stopProposing()
-	return 0, l.Explain(calls.ErrNoLeader)
+	return 0, l.Explain(peerrpc.ErrNoLeader)
 }
 
 // watchClock stops a leader from proposing when its clock is wrong or suspect. It also logs when registry time is ahead of the
@@ -160,7 +160,7 @@ func (l *leadership) Explain(err error) error {
 		return stateWriteError(diskErr)
 	case l.data.Log.Full():
 		return errDiskFailing
-	case !errors.Is(err, calls.ErrNoLeader) || !l.raft.IsLeader():
+	case !errors.Is(err, peerrpc.ErrNoLeader) || !l.raft.IsLeader():
 		return err
 	}
 
@@ -168,7 +168,7 @@ func (l *leadership) Explain(err error) error {
 	if fault := l.clockFault.Get(); fault != nil {
 		return fault
 	}
-	if begin.SoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
+	if startup.SoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
 		if warning := l.clocks.Warning(health.AsLeader); warning != nil {
 			return warning
 		}
@@ -176,13 +176,13 @@ func (l *leadership) Explain(err error) error {
 	return err
 }
 
-// RetryUntilLeader calls try, and repeats it for up to Config.LeaderWait while it returns calls.ErrNoLeader. That covers an
+// RetryUntilLeader calls try, and repeats it for up to Config.LeaderWait while it returns peerrpc.ErrNoLeader. That covers an
 // election, which takes about a second. No other error is retried, because only ErrNoLeader guarantees that nothing was done.
 func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) error {
 	deadline := time.Now().Add(l.cfg.LeaderWait)
 	for {
 		err := try()
-		if !errors.Is(err, calls.ErrNoLeader) {
+		if !errors.Is(err, peerrpc.ErrNoLeader) {
 			return err
 		}
 		if l.others.Alone() || time.Now().After(deadline) {
@@ -204,11 +204,11 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 // explainNoLeader replaces err, which says that this node does not lead, if this node is cut off or knows no leader.
 func (l *leadership) explainNoLeader(err error) error {
 	if fault := l.cfg.NetFault(); fault != nil {
-		return calls.Unavailable("nothing was written, ask another node: %v", fault)
+		return peerrpc.Unavailable("nothing was written, ask another node: %v", fault)
 	}
 	if l.raft.LeaderName() != "" {
 		return err
 	}
-	return calls.Unavailable("node %s sees %s: a majority of the voters must be running and connected; "+
+	return peerrpc.Unavailable("node %s sees %s: a majority of the voters must be running and connected; "+
 		"nothing was written, try again", l.cfg.Name, cause.PhraseNoLeader)
 }

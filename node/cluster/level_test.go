@@ -9,40 +9,40 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // otherRelease is a network on which nodes answer hello like a node of another release.
 type otherRelease struct {
-	calls.Network
-	hello begin.HelloReply
+	peerrpc.Network
+	hello startup.HelloReply
 }
 
 // Connect implements Network.
-func (n otherRelease) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+func (n otherRelease) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	return &otherReleaseLinks{links, n.hello}, err
 }
 
 type otherReleaseLinks struct {
-	calls.Links
-	hello begin.HelloReply
+	peerrpc.Links
+	hello startup.HelloReply
 }
 
 // Call implements Links.
 func (l *otherReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method == calls.MethodHello && l.hello.Begun {
-		return calls.Reply(l.hello, nil)
+	if method == peerrpc.MethodHello && l.hello.Begun {
+		return peerrpc.Reply(l.hello, nil)
 	}
 	return l.Links.Call(ctx, name, method, request)
 }
 
 // Probe implements Prober.
 func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byte) ([]byte, error) {
-	return calls.Reply(l.hello, nil)
+	return peerrpc.Reply(l.hello, nil)
 }
 
 // A node whose release is too old for the cluster version (level) cannot be joined. As a member, it would stop at its
@@ -50,16 +50,16 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			c.Net = otherRelease{c.Net, begin.HelloReply{MaxLevel: 0, Version: "of old"}}
+			c.Net = otherRelease{c.Net, startup.HelloReply{MaxLevel: 0, Version: "of old"}}
 		})
 		leader := f.waitSettled()
-		err := leader.Join(timeoutContext(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		err := leader.Join(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		want := fmt.Sprintf("release of old, which supports cluster versions up to 0, and this registry is at cluster version %d",
 			state.MaxLevel)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Join of an old release: got %v, want Conflict with %q", err, want)
 		}
-		if begin.IsMember(leader.members(), "n4") {
+		if startup.IsMember(leader.members(), "n4") {
 			t.Error("n4 is a member after its join was refused")
 		}
 	})
@@ -73,13 +73,13 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 			if name == "n4" {
 				c.Net = otherRelease{
 					c.Net,
-					begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"},
+					startup.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"},
 				}
 			}
 		})
 
 		leader := f.waitSettled()
-		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
+		leader.mustJoin(t, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, true)
 		n4 := f.add("n4", true)
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster/internal/maintenance"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // growLog writes one operation again and again, until the log holds more than size bytes.

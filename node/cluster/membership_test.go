@@ -13,12 +13,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -34,8 +34,8 @@ func TestNodesJoin(t *testing.T) {
 		// Join r1 as a replica (true) and n4 as a voter. Repeating a join is harmless.
 		for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
 			s.start()
-			follower.mustJoin(t, calls.Peer{Name: s.name, Address: s.address}, s.replica)
-			if err := follower.Join(timeoutContext(t), calls.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
+			follower.mustJoin(t, peerrpc.Peer{Name: s.name, Address: s.address}, s.replica)
+			if err := follower.Join(timeoutContext(t), peerrpc.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
 				t.Errorf("join %s again: %v", s.name, err)
 			}
 			f.mustHavePassports(s.name, all...)
@@ -56,13 +56,13 @@ func TestNodesJoin(t *testing.T) {
 		// Invalid changes of membership are refused.
 		for what, bad := range map[string]func() error{
 			"an address that another has": func() error {
-				return follower.Join(timeoutContext(t), calls.Peer{Name: "n5", Address: addressOf("n1")}, false)
+				return follower.Join(timeoutContext(t), peerrpc.Peer{Name: "n5", Address: addressOf("n1")}, false)
 			},
 			"a voter as a replica": func() error {
-				return follower.Join(timeoutContext(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
+				return follower.Join(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, true)
 			},
 			"a bad name": func() error {
-				return follower.Join(timeoutContext(t), calls.Peer{Name: "N 5", Address: addressOf("n5")}, false)
+				return follower.Join(timeoutContext(t), peerrpc.Peer{Name: "N 5", Address: addressOf("n5")}, false)
 			},
 			"leadership of a replica": func() error { return follower.TransferLeadership(timeoutContext(t), "r1") },
 		} {
@@ -80,7 +80,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		s := f.add("n2", false)
 		s.start()
-		f.leader().mustJoin(t, calls.Peer{Name: "n2", Address: s.address}, false)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "n2", Address: s.address}, false)
 		f.waitSettled()
 		leader := f.makeLeader("n1")
 		sent := s.node().follower.ownReport()
@@ -114,14 +114,14 @@ func TestJoinUpdatesMemberAddress(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		s := f.add("r1", true)
 		s.start()
-		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: s.address}, true)
 		f.mustHavePassports("r1", f.createPassports("n1", 3)...)
 		s.halt()
 		s.address = "elsewhere:1"
 		s.start()
 		p, op := newPassport()
 		f.write("n1", op)
-		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: s.address}, true)
 		f.mustHavePassports("r1", p)
 	})
 }
@@ -141,7 +141,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 
 		for who, join := range map[string]func() error{
 			"a member": func() error {
-				return asked.Join(timeoutContext(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
+				return asked.Join(timeoutContext(t), peerrpc.Peer{Name: moved.name, Address: moved.address}, false)
 			},
 			"the leader": func() error {
 				return asked.changer.SendOnce(timeoutContext(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
@@ -228,7 +228,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		f := startCluster(t, 4, func(_ string, c *Config) { c.RemoveDeadAfter = 3 * time.Second })
 		r := f.add("r1", true)
 		r.start()
-		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: r.address}, true)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: r.address}, true)
 		f.mustHavePassports("r1", f.createPassports("n1", 1)...)
 
 		r.crash(vfs.CrashCloneCfg{})
@@ -254,7 +254,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 			time.Sleep(tickInterval)
 		}
 
-		if !begin.IsMember(leader.members(), "r1") {
+		if !startup.IsMember(leader.members(), "r1") {
 			t.Error("a dead replica was removed")
 		}
 
@@ -378,15 +378,15 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		_, before := f.waitSettled().data.CommittedMembers()
 		f.add("r", true).start()
 		testkit.Eventually(t, "r is joined", func() bool {
-			return f.leader().Join(timeoutContext(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
+			return f.leader().Join(timeoutContext(t), peerrpc.Peer{Name: "r", Address: addressOf("r")}, true) == nil
 		})
 
 		leader := f.waitSettled()
 		err := leader.changer.Handle(timeoutContext(t), leader.cfg.Name, membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before})
-		if !errors.Is(err, calls.ErrNoLeader) {
+		if !errors.Is(err, peerrpc.ErrNoLeader) {
 			t.Errorf("request from before r joined: got %v, want ErrNoLeader", err)
 		}
-		if !begin.IsMember(leader.members(), "r") {
+		if !startup.IsMember(leader.members(), "r") {
 			t.Error("the stale request removed r")
 		}
 	})
@@ -400,7 +400,7 @@ func TestJoinOfExistingMemberChecksItIsAlive(t *testing.T) {
 		f.createPassports("n1", 1)
 		leader := f.makeLeader("n1")
 		join := func() error {
-			return leader.Join(timeoutContext(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+			return leader.Join(timeoutContext(t), peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		}
 		testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
 

@@ -7,25 +7,25 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
 // faultyNet is a Network that changes the answers and the requests that a node gets from the other nodes.
 // With it, a test disables a guard that relies on them.
 type faultyNet struct {
-	calls.Network
+	peerrpc.Network
 	// call replaces Links.Call. own is the node's own handler for calls.
-	call func(ctx context.Context, links calls.Links, own calls.Answer, name, method string, request []byte) ([]byte, error)
+	call func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error)
 	// request changes the requests from other nodes; nil: they stay as they are
 	request func(method string, request []byte) []byte
 }
 
 // Connect implements Network.
-func (n faultyNet) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+func (n faultyNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 		if n.request != nil {
 			request = n.request(method, request)
@@ -36,9 +36,9 @@ func (n faultyNet) Connect(address func(string) (string, bool), answer calls.Ans
 }
 
 type faultyLinks struct {
-	calls.Links
+	peerrpc.Links
 	net faultyNet
-	own calls.Answer
+	own peerrpc.Answer
 }
 
 func (l faultyLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
@@ -50,8 +50,8 @@ func (l faultyLinks) Call(ctx context.Context, name, method string, request []by
 
 // skipLeaderConfirmation makes a node confirm its leadership to itself.
 func skipLeaderConfirmation(c *Config) {
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, own calls.Answer, name, method string, request []byte) ([]byte, error) {
-		if method == calls.MethodConfirm {
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+		if method == peerrpc.MethodConfirm {
 			return own(ctx, name, method, request)
 		}
 		return links.Call(ctx, name, method, request)
@@ -69,8 +69,8 @@ func confirmedByRaft(c *Config) {
 		return r, err
 	}
 
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, own calls.Answer, name, method string, request []byte) ([]byte, error) {
-		if method != calls.MethodConfirm {
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+		if method != peerrpc.MethodConfirm {
 			return links.Call(ctx, name, method, request)
 		}
 		verified := make(chan error, 1)
@@ -91,8 +91,8 @@ func confirmedByRaft(c *Config) {
 // begins when the test has stored the asking node in reader.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // by voter, the answer that serves for the next question too
-	call := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
-		if method != calls.MethodConfirm {
+	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+		if method != peerrpc.MethodConfirm {
 			return links.Call(ctx, name, method, request)
 		}
 		if reply, ok := early.LoadAndDelete(name); ok {
@@ -110,15 +110,15 @@ func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 // skipAdmission lets a node without data run Raft with its vote, as soon as one other node has data. No leader
 // is asked.
 func skipAdmission(c *Config) {
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
-		if method == calls.MethodAdmit {
-			return calls.Reply(begin.AdmitReply{Term: 1}, nil)
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+		if method == peerrpc.MethodAdmit {
+			return peerrpc.Reply(startup.AdmitReply{Term: 1}, nil)
 		}
 		answer, err := links.Call(ctx, name, method, request)
-		var hello begin.HelloReply
-		if method == calls.MethodHello && err == nil && calls.Open(answer, &hello) == nil {
+		var hello startup.HelloReply
+		if method == peerrpc.MethodHello && err == nil && peerrpc.Open(answer, &hello) == nil {
 			hello.Founded = true // a node without data counts for the majority in verifyReach
-			return calls.Reply(hello, nil)
+			return peerrpc.Reply(hello, nil)
 		}
 		return answer, err
 	}}
@@ -135,12 +135,12 @@ func clockTrusted(c *Config) {
 	c.ClockRight = func(string) bool { return true }
 	c.Net = faultyNet{Network: c.Net, request: func(method string, request []byte) []byte {
 		var q report.Report
-		if method != calls.MethodFollow || calls.Decode(request, &q) != nil {
+		if method != peerrpc.MethodFollow || peerrpc.Decode(request, &q) != nil {
 			return request
 		}
 		q.Clock = registry.MillisOf(own.Now())
 		q.ClockWarning = ""
-		changed, err := calls.Encode(q)
+		changed, err := peerrpc.Encode(q)
 		if err != nil {
 			return request
 		}

@@ -15,8 +15,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/maintenance"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // memNet is a network in memory whose faults the test chooses. Raft runs over its own stream transport, so
@@ -198,7 +198,7 @@ func (p *pipe) blocked() bool {
 }
 
 // of returns the network as one node sees it. Other nodes reach this node at address.
-func (n *memNet) of(name, address string) calls.Network { return &memPort{n, name, address} }
+func (n *memNet) of(name, address string) peerrpc.Network { return &memPort{n, name, address} }
 
 type memPort struct {
 	net           *memNet
@@ -206,7 +206,7 @@ type memPort struct {
 }
 
 // Connect implements Network.
-func (p *memPort) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+func (p *memPort) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	n := p.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -238,7 +238,7 @@ func (n *memNet) crash(name string) {
 type memLinks struct {
 	memPort
 	addressOf func(string) (string, bool)
-	answer    calls.Answer
+	answer    peerrpc.Answer
 	accept    chan net.Conn
 	down      chan struct{} // closed when the node is off the network
 	answering sync.WaitGroup
@@ -246,7 +246,7 @@ type memLinks struct {
 	acceptsRaft func(from string) bool // nil if a test's wrapper hides GuardRaft
 }
 
-// GuardRaft implements calls.RaftGuard.
+// GuardRaft implements peerrpc.RaftGuard.
 func (l *memLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = accepts }
 
 // disconnect takes the node off the network. The caller holds mu.
@@ -482,7 +482,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 func TestUnknownCallMethodIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
-		request, err := calls.Encode(maintenance.HashRequest{})
+		request, err := peerrpc.Encode(maintenance.HashRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // node is a Cluster with its state and its directory.

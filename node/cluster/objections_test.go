@@ -14,7 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster/internal/publish"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -190,7 +190,7 @@ func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		origin := f.mustPublish().Origin
-		waitOnAllNodes := func(what string, matches func(notary.Objection) bool) {
+		waitOnAllNodes := func(what string, matches func(logsigner.Objection) bool) {
 			t.Helper()
 			testkit.Eventually(t, what, func() bool {
 				f.createPassports("n1", 1)
@@ -204,13 +204,13 @@ func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 		for _, leader := range []string{"n1", "n2"} {
 			f.makeLeader(leader)
 			ws.servers[0].Answer(claimsLongerLog)
-			waitOnAllNodes("the objection stands", func(o notary.Objection) bool { return !o.Overruled })
+			waitOnAllNodes("the objection stands", func(o logsigner.Objection) bool { return !o.Overruled })
 			if err := f.server("n3").node().Overrule("w0"); err != nil {
 				t.Fatal(err)
 			}
 			f.mustPublish()
 			ws.servers[0].Show(ws.honest[0])
-			waitOnAllNodes("the overruling has ended", func(o notary.Objection) bool { return o.Ended })
+			waitOnAllNodes("the overruling has ended", func(o logsigner.Objection) bool { return o.Ended })
 			f.mustPublish()
 		}
 	})

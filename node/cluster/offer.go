@@ -1,12 +1,12 @@
 package cluster
 
-// This file has both sides of calls.MethodOffer. Raft reads a snapshot to its end even if it cannot store it, so the leader asks first.
+// This file has both sides of peerrpc.MethodOffer. Raft reads a snapshot to its end even if it cannot store it, so the leader asks first.
 
 import (
 	"context"
 	"errors"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 type offerRequest struct {
@@ -24,8 +24,8 @@ func (c *Cluster) offerSnapshot(name string, size int64) error {
 	defer cancel()
 
 	var reply offerReply
-	err := c.others.Call(ctx, name, calls.MethodOffer, offerRequest{Bytes: uint64(size)}, &reply)
-	if ctx.Err() != nil || errors.Is(err, calls.ErrNotSent) {
+	err := c.others.Call(ctx, name, peerrpc.MethodOffer, offerRequest{Bytes: uint64(size)}, &reply)
+	if ctx.Err() != nil || errors.Is(err, peerrpc.ErrNotSent) {
 		return err
 	}
 	if reply.Refusal != "" {

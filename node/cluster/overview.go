@@ -12,9 +12,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -47,7 +47,7 @@ func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
 	}
 
 	var overview wire.Overview
-	if err := c.others.Call(ctx, leader, calls.MethodOverview, calls.None{}, &overview); err != nil {
+	if err := c.others.Call(ctx, leader, peerrpc.MethodOverview, peerrpc.None{}, &overview); err != nil {
 		return c.localOverview()
 	}
 	c.addOutages(&overview)

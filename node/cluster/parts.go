@@ -12,7 +12,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/handover"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -23,10 +22,11 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // newCluster builds a node on its opened data. It starts neither Raft nor any goroutine.
-func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch) *Cluster {
+func newCluster(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch *clock.Watch) *Cluster {
 	c := &Cluster{
 		cfg:           cfg,
 		life:          life,
@@ -467,7 +467,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 	}), nil
 }
 
-func (c *Cluster) newFormerMembers(recovery *begin.RecoveryRecord) *transport.FormerMembers {
+func (c *Cluster) newFormerMembers(recovery *startup.RecoveryRecord) *transport.FormerMembers {
 	return &transport.FormerMembers{
 		Name:     c.cfg.Name,
 		Recovery: recovery,

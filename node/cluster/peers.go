@@ -10,10 +10,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -47,7 +47,7 @@ func (c *Cluster) networkCause() string {
 	if leader != "" {
 		return c.describeOutages([]string{leader}, 0)
 	}
-	return c.describeOutages(begin.VotersAmong(c.raft.Members()), 0)
+	return c.describeOutages(startup.VotersAmong(c.raft.Members()), 0)
 }
 
 // PeerWarning names the members that have answered no call for Config.ReportWait, and why. It has no host and no path. It is ""
@@ -127,7 +127,7 @@ func (c *Cluster) addOutages(overview *wire.Overview) {
 
 // Profiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out members that
 // do not answer, or whose release has no profile.
-func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[string]calls.Profile {
+func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.Profile {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.LeaderWait)
 	defer cancel()
 
@@ -140,7 +140,7 @@ func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[stri
 	}
 	asking.Wait()
 
-	profiles := make(map[string]calls.Profile)
+	profiles := make(map[string]peerrpc.Profile)
 	for i, reply := range replies {
 		if reply.Profile != nil {
 			profiles[overview.Nodes[i].Name] = *reply.Profile

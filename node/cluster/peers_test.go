@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,9 +22,9 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		const host = "private.example"
 		var cutOff atomic.Bool
 		var local lifecycle.LastError
-		call := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
+		call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
 			if cutOff.Load() {
-				return nil, fmt.Errorf("%w: %w", calls.ErrNotSent, &net.DNSError{Name: host, Err: "no such host", IsNotFound: true})
+				return nil, fmt.Errorf("%w: %w", peerrpc.ErrNotSent, &net.DNSError{Name: host, Err: "no such host", IsNotFound: true})
 			}
 			return links.Call(ctx, name, method, request)
 		}

@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 const (
@@ -178,7 +178,7 @@ func (p *proposer) send(proposals []proposal) int {
 	included := make([]proposal, 0, len(proposals))
 	for _, pr := range proposals {
 		if term == nil || pr.term != term {
-			pr.outcome <- outcome{err: calls.ErrNoLeader}
+			pr.outcome <- outcome{err: peerrpc.ErrNoLeader}
 			continue
 		}
 		included = append(included, pr)

@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 )
 
 // This file proposes an approval: an organisation's update and the status that accredits it, which must take effect together
@@ -52,7 +52,7 @@ func (p *proposer) awaitOtherBatches() bool {
 // approvalEntry validates an approval for the last time, and returns its entry. Otherwise it returns nil and the outcome.
 func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 	if term := p.leadership.Leading(); term == nil || term != pr.term {
-		return nil, outcome{err: calls.ErrNoLeader}
+		return nil, outcome{err: peerrpc.ErrNoLeader}
 	}
 	now, err := p.leadership.checkedTime()
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // This file divides a batch of commands into Raft entries.

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 )
 
 // splitBatch divides a batch into several Raft entries. Storing them must cost Bolt at most a quarter more bytes in pages
@@ -62,7 +62,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 		cases := []struct{ fromRaft, want error }{
 			{nil, nil}, // committed
 			{raft.ErrLeadershipLost, errOutcomeUnknown}, // appended, and perhaps committed by the next leader
-			{raft.ErrNotLeader, calls.ErrNoLeader},      // never appended
+			{raft.ErrNotLeader, peerrpc.ErrNoLeader},    // never appended
 		}
 
 		outcomes := make([]chan outcome, len(cases))

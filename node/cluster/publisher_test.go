@@ -15,9 +15,9 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/archive"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // keyModule is a checkpoint key in hardware. It remembers what it signs, and can be switched off.
@@ -37,7 +37,7 @@ func (m *keyModule) Sign(text []byte) ([]byte, error) {
 
 // configure lets a node sign with m.
 func (m *keyModule) configure(_ string, c *Config) {
-	c.Notary = &notary.Notary{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
+	c.Notary = &logsigner.Notary{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
 }
 
 // mustPublish waits until all running nodes have one checkpoint, which covers the whole journal.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // reachabilityInterval is how often a node looks for members that it has lost or found again.
@@ -78,8 +78,8 @@ func (c *Cluster) probe(name string) error {
 	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ReportWait/2)
 	defer cancel()
 
-	err := calls.Ask(ctx, c.others.Links, name, calls.MethodConfirm, calls.None{}, nil)
-	if unreached, ok := errors.AsType[*calls.Unreached](err); ok {
+	err := peerrpc.Ask(ctx, c.others.Links, name, peerrpc.MethodConfirm, peerrpc.None{}, nil)
+	if unreached, ok := errors.AsType[*peerrpc.Unreached](err); ok {
 		return unreached.Cause
 	}
 	return nil // a refusal is an answer too

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // expectLines waits until a lasting change must have been logged, and counts the lines of the fleet that have a text.
@@ -31,7 +31,7 @@ func TestLogNamesLeadersAndLostMembers(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		replica := f.add("r1", true)
 		replica.start()
-		n1.mustJoin(t, calls.Peer{Name: "r1", Address: replica.address}, true)
+		n1.mustJoin(t, peerrpc.Peer{Name: "r1", Address: replica.address}, true)
 		wait := n1.cfg.ReportWait + 6*time.Second
 		f.expectLines(time.Second, map[string]int{`msg="member unreachable"`: 0})
 

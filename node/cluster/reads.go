@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -21,7 +21,7 @@ type reads struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
 	raft       *lifecycle.Raft
-	others     *begin.Others
+	others     *startup.Others
 	machine    *fsm.Machine
 	leadership *leadership
 
@@ -30,7 +30,7 @@ type reads struct {
 	termQueries    termQueries
 }
 
-// readIndexReply is the reply of calls.MethodReadIndex.
+// readIndexReply is the reply of peerrpc.MethodReadIndex.
 type readIndexReply struct {
 	Index uint64 `cbor:"1,keyasint"`
 }
@@ -66,7 +66,7 @@ func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, err
 	case <-round.done:
 		return round.index, round.err
 	case <-ctx.Done():
-		return 0, calls.Unavailable("leadership was not confirmed %s", cause.PhraseInTime)
+		return 0, peerrpc.Unavailable("leadership was not confirmed %s", cause.PhraseInTime)
 	case <-r.life.Closing():
 		return 0, lifecycle.ErrClosing
 	}
@@ -81,9 +81,9 @@ func (r *reads) WaitIndex(ctx context.Context, index uint64) error {
 	case errors.Is(err, fsm.ErrClosed):
 		return lifecycle.ErrClosing
 	case errors.Is(err, context.Canceled):
-		return calls.Unavailable("the wait for index %d was given up", index)
+		return peerrpc.Unavailable("the wait for index %d was given up", index)
 	}
-	return calls.Unavailable("this node has applied index %d: expected %d, which did not come %s",
+	return peerrpc.Unavailable("this node has applied index %d: expected %d, which did not come %s",
 		r.machine.Applied(), index, cause.PhraseInTime)
 }
 
@@ -111,7 +111,7 @@ func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 	// The commit index is complete only after this node has committed an entry of its term, which Leading guarantees.
 	term := r.leadership.Leading()
 	if term == nil {
-		return 0, r.leadership.Explain(calls.ErrNoLeader)
+		return 0, r.leadership.Explain(peerrpc.ErrNoLeader)
 	}
 	index := r.raft.CommitIndex()
 
@@ -119,7 +119,7 @@ func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 		return 0, err
 	}
 	if r.leadership.Leading() != term {
-		return 0, r.leadership.Explain(calls.ErrNoLeader)
+		return 0, r.leadership.Explain(peerrpc.ErrNoLeader)
 	}
 	return index, nil
 }
@@ -131,28 +131,28 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 
 	leader := r.raft.LeaderName()
 	if leader == "" || leader == r.cfg.Name {
-		return 0, r.leadership.Explain(calls.ErrNoLeader)
+		return 0, r.leadership.Explain(peerrpc.ErrNoLeader)
 	}
 
 	var reply readIndexReply
-	err := r.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &reply)
+	err := r.others.Call(ctx, leader, peerrpc.MethodReadIndex, peerrpc.None{}, &reply)
 	if err == nil {
 		return reply.Index, nil
 	}
 
 	// Whatever the cause, a retry may find another leader. If the leader has given a reason, the client gets it too.
-	var retry error = calls.ErrNoLeader
-	answered := !errors.As(err, new(*calls.Unreached))
-	if answered && errors.Is(err, registry.Unavailable) && !errors.Is(err, calls.ErrNoLeader) {
+	var retry error = peerrpc.ErrNoLeader
+	answered := !errors.As(err, new(*peerrpc.Unreached))
+	if answered && errors.Is(err, registry.Unavailable) && !errors.Is(err, peerrpc.ErrNoLeader) {
 		retry = fmt.Errorf("%w; the leader, node %s, has answered: %v", retry, leader, err)
 	}
 	return 0, r.leadership.Explain(retry)
 }
 
 // handleReadIndex answers a follower's askLeader. The request shares a round with the leader's own readers.
-func (r *reads) handleReadIndex(ctx context.Context, _ calls.None) (readIndexReply, error) {
+func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.None) (readIndexReply, error) {
 	if r.leadership.Leading() == nil {
-		return readIndexReply{}, r.leadership.Explain(calls.ErrNoLeader)
+		return readIndexReply{}, r.leadership.Explain(peerrpc.ErrNoLeader)
 	}
 	index, err := r.awaitRound(ctx, r.leaderRounds)
 	return readIndexReply{Index: index}, err

@@ -14,17 +14,17 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/maintenance"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 )
 
 // callAs calls a method of this node as if node name had called it over the network.
 func (n *node) callAs(ctx context.Context, name, method string, request any) error {
-	data, err := calls.Encode(request)
+	data, err := peerrpc.Encode(request)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (n *node) callAs(ctx context.Context, name, method string, request any) err
 	if err != nil {
 		return err
 	}
-	return calls.Open(answer, nil)
+	return peerrpc.Open(answer, nil)
 }
 
 // admits asks this node to admit a node without data, as that node would. It waits at most d.
@@ -40,7 +40,7 @@ func (n *node) admits(t testing.TB, name string, d time.Duration) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
-	return n.callAs(ctx, name, calls.MethodAdmit, calls.None{})
+	return n.callAs(ctx, name, peerrpc.MethodAdmit, peerrpc.None{})
 }
 
 // votes reports whether the node with this name votes, as far as Raft on this node knows.
@@ -124,7 +124,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 		leader := f.waitAllUp()
 		replica := f.add("r1", true)
 		replica.start()
-		leader.mustJoin(t, calls.Peer{Name: replica.name, Address: addressOf(replica.name)}, true)
+		leader.mustJoin(t, peerrpc.Peer{Name: replica.name, Address: addressOf(replica.name)}, true)
 
 		gone := f.followers(f.waitAllUp())
 		gone = slices.DeleteFunc(gone, func(name string) bool { return name == replica.name })
@@ -133,7 +133,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 			if len(now.voters()) < membership.MinVoters {
 				t.Fatalf("%v vote: a dead voter was removed though fewer than %d remain", now.voters(), membership.MinVoters)
 			}
-			if !begin.IsMember(now.members(), replica.name) {
+			if !startup.IsMember(now.members(), replica.name) {
 				t.Fatal("a replica that is silent was removed")
 			}
 			return true
@@ -167,7 +167,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 		}
 		testkit.Eventually(t, "the state knows the members", func() bool {
 			data, _ := leader.st.Configuration()
-			return begin.IsMember(raft.DecodeConfiguration(data), name)
+			return startup.IsMember(raft.DecodeConfiguration(data), name)
 		})
 
 		// Block the followers' logs, so that changes of membership queue up in Raft.
@@ -198,7 +198,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 		if err := promotion.Error(); err == nil {
 			t.Errorf("the promotion of %s succeeded, want an error because the configuration has changed", name)
 		}
-		if begin.IsMember(leader.members(), name) {
+		if startup.IsMember(leader.members(), name) {
 			t.Errorf("%s was removed and is a member", name)
 		}
 	})
@@ -223,17 +223,17 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			method  string
 			request any
 		}{
-			{calls.MethodFollow, report.Report{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
-			{calls.MethodReadIndex, calls.None{}},
-			{calls.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
-			{calls.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
-			{calls.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
-			{calls.MethodOverview, calls.None{}},
-			{calls.MethodCheck, maintenance.CheckRequest{}},
-			{calls.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
-			{calls.MethodConfirm, calls.None{}},
-			{calls.MethodOffer, offerRequest{}},
-			{calls.MethodAdmit, calls.None{}},
+			{peerrpc.MethodFollow, report.Report{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
+			{peerrpc.MethodReadIndex, peerrpc.None{}},
+			{peerrpc.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
+			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
+			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
+			{peerrpc.MethodOverview, peerrpc.None{}},
+			{peerrpc.MethodCheck, maintenance.CheckRequest{}},
+			{peerrpc.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
+			{peerrpc.MethodConfirm, peerrpc.None{}},
+			{peerrpc.MethodOffer, offerRequest{}},
+			{peerrpc.MethodAdmit, peerrpc.None{}},
 		} {
 			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil ||
 				!strings.Contains(err.Error(), "is not a member") {
@@ -241,11 +241,11 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			}
 		}
 
-		if err := leader.callAs(timeoutContext(t), gone, calls.MethodHello, calls.None{}); err != nil {
+		if err := leader.callAs(timeoutContext(t), gone, peerrpc.MethodHello, peerrpc.None{}); err != nil {
 			t.Errorf("hello by a removed node: got %v, want nil", err)
 		}
 
-		if begin.IsMember(leader.members(), gone) {
+		if startup.IsMember(leader.members(), gone) {
 			t.Error("a node that was removed has joined by itself")
 		}
 		if leader.hasPassport(p) {
@@ -268,10 +268,10 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			method  string
 			request any
 		}{
-			{calls.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
-			{calls.MethodMembership, membership.Request{Change: membership.ChangeRemove, Name: others[1]}},
-			{calls.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
-			{calls.MethodAdmit, calls.None{}},
+			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
+			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeRemove, Name: others[1]}},
+			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
+			{peerrpc.MethodAdmit, peerrpc.None{}},
 		} {
 			leader.changer.Changing.Lock() // another change is in flight
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -319,7 +319,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 		n3.wipe()
 		n1.changer.Changing.Lock() // another change is in flight
 		type outcome struct {
-			in  begin.AdmitReply
+			in  startup.AdmitReply
 			err error
 		}
 
@@ -347,7 +347,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 			return false
 		})
 		n1.changer.Changing.Unlock()
-		if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
+		if o := <-answered; !errors.Is(o.err, peerrpc.ErrNoLeader) {
 			t.Errorf("Admit: got %+v, %v, want ErrNoLeader because the term changed from %d to %d",
 				o.in, o.err, before.Term, n1.leadership.Leading().Term)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -57,12 +57,12 @@ func startWithStalledSender(t *testing.T, after int64) (*fleet, *stalledSender) 
 
 // stallNet is a network on which a state stops in the middle.
 type stallNet struct {
-	calls.Network
+	peerrpc.Network
 	stall *stalledSender
 }
 
 // Connect implements Network.
-func (n stallNet) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+func (n stallNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	l, err := n.Network.Connect(address, answer)
 	if err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // replaceByStub stops a node, and connects to the network under its name and address.
-func (f *fleet) replaceByStub(name string, answer calls.Answer) calls.Links {
+func (f *fleet) replaceByStub(name string, answer peerrpc.Answer) peerrpc.Links {
 	f.t.Helper()
 	f.server(name).halt()
 
@@ -63,7 +63,7 @@ func TestRemovedNodeCannotLead(t *testing.T) {
 
 // A removed founder still gets hellos. Its answers must neither stop a member, nor make the founder a member again.
 func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
-	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": calls.ErrTwin} {
+	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": peerrpc.ErrTwin} {
 		runInBubble(t, name, func(t *testing.T) {
 			f := startCluster(t, 3, nil)
 			n1 := f.makeLeader("n1")
@@ -74,7 +74,7 @@ func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
 			f.server("n2").halt() // without a leader, n1 asks for voters
 			f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
 				hellos.Add(1)
-				return calls.Reply(begin.HelloReply{Begun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
+				return peerrpc.Reply(startup.HelloReply{Begun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
 			})
 			time.Sleep(15 * time.Second) // virtual time, for several rounds of FindLeader
 
@@ -115,7 +115,7 @@ func TestPartitionedNodeFollowsFounderThatRejoinedMeanwhile(t *testing.T) {
 		})
 
 		f.net.refuse("n4")
-		n1.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+		n1.mustJoin(t, peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		testkit.Eventually(t, "n3 leads", func() bool {
 			return n1.TransferLeadership(timeoutContext(t), "n3") == nil && n1.leader() == "n3"
 		})
@@ -133,18 +133,18 @@ func TestRestartedNodeFollowsLeaderThatOnlyItsSettingsName(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		replica := f.add("r1", true)
 		replica.start()
-		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		f.mustHavePassports("r1", f.createPassports("n1", 1)...)
 		replica.halt()
 
-		n2 := calls.Peer{Name: "n2", Address: addressOf("n2")}
+		n2 := peerrpc.Peer{Name: "n2", Address: addressOf("n2")}
 		f.add("n2", false).start()
 		f.leader().mustJoin(t, n2, false)
 		f.makeLeader("n2").mustRemove(t, "n1")
 		f.server("n1").halt()
 		all := f.createPassports("n2", 1)
 
-		f.founders = []calls.Peer{n2}
+		f.founders = []peerrpc.Peer{n2}
 		replica.start()
 		f.mustHavePassports("r1", all...)
 	})
@@ -159,7 +159,7 @@ func TestLeaderLogsWhichNodeAskedForChange(t *testing.T) {
 
 		n2 := f.server("n2").node()
 		n2.mustRemove(t, "n3")
-		n2.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+		n2.mustJoin(t, peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		if err := n2.TransferLeadership(timeoutContext(t), "n1"); err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // A removed node says so, once in its log and to everybody who asks. It does so too if it was down when it
@@ -70,7 +70,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			expectRemovalReported(2)
 
 			// Joining n3 again, as a voter, ends the reports.
-			leader.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+			leader.mustJoin(t, peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 			testkit.Eventually(t, "n3 is ready", func() bool {
 				n := n3.node()
 				return n != nil && n.Ready() == nil

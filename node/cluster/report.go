@@ -1,9 +1,9 @@
 package cluster
 
-// This file has both sides of calls.MethodFollow. Every follower regularly sends a status report to the leader. The reply has
+// This file has both sides of peerrpc.MethodFollow. Every follower regularly sends a status report to the leader. The reply has
 // the leader's commit index, from which the follower learns how fresh its own state is.
 //
-// The call also spreads each member's "reach" (begin.Reach): the last entry that the member has applied. All members store these
+// The call also spreads each member's "reach" (startup.Reach): the last entry that the member has applied. All members store these
 // high-water marks. If a member restarts with an older copy of its data, the others can then tell it so.
 
 import (
@@ -11,12 +11,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // saveReachesInterval is how often the members' high-water marks are written to disk.
@@ -28,7 +28,7 @@ type reportReply struct {
 	Commit uint64 `cbor:"2,keyasint"` // everything that was acknowledged is at or before this index
 
 	// Reached has the high-water mark of each member's data. All members store it, for membership.StartupCheck.
-	Reached map[string]begin.Reach `cbor:"3,keyasint,omitempty"`
+	Reached map[string]startup.Reach `cbor:"3,keyasint,omitempty"`
 
 	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock
 
@@ -48,12 +48,12 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 
 	sent := f.clocks.Instant()
 	var reply reportReply
-	err := f.others.Call(ctx, leader, calls.MethodFollow, f.ownReport(), &reply)
+	err := f.others.Call(ctx, leader, peerrpc.MethodFollow, f.ownReport(), &reply)
 
 	// Any reply, even an error, shows whether the leader still counts this node as a member.
-	_, isUnreached := errors.AsType[*calls.Unreached](err)
+	_, isUnreached := errors.AsType[*peerrpc.Unreached](err)
 	if answered := !isUnreached; answered {
-		f.self.RecordRemoval(errors.Is(err, calls.ErrCallerNotMember))
+		f.self.RecordRemoval(errors.Is(err, peerrpc.ErrCallerNotMember))
 	}
 	f.duplicates.FailIfDuplicate(err) // the leader may say that another process runs under this node's name
 	if err != nil {
@@ -131,10 +131,10 @@ func (f *follower) leaderSettings() []string {
 // handleReport stores a follower's report on the leader, and replies with the commit index.
 func (f *follower) handleReport(from string, r report.Report) (reportReply, error) {
 	if !f.raft.IsLeader() {
-		return reportReply{}, calls.ErrNoLeader
+		return reportReply{}, peerrpc.ErrNoLeader
 	}
 	if f.duplicates.IsDuplicate(from, r.Process) {
-		return reportReply{}, calls.ErrTwin
+		return reportReply{}, peerrpc.ErrTwin
 	}
 
 	// Store the report even if this leader may not propose yet. It may propose only after it has compared its clock with a
@@ -148,7 +148,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 
 	term := f.leadership.Leading()
 	if term == nil {
-		return reportReply{}, calls.ErrNoLeader
+		return reportReply{}, peerrpc.ErrNoLeader
 	}
 	leaderClock, err := f.leadership.checkedTime()
 	if err != nil {
@@ -160,7 +160,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 
 	// Without a recent confirmation, another leader may have committed more than this reply says.
 	if age, known := f.freshness.staleness(); !known || age > f.maxLeaderStaleness() {
-		return reportReply{}, calls.ErrNoLeader
+		return reportReply{}, peerrpc.ErrNoLeader
 	}
 	return reply, nil
 }
@@ -180,8 +180,8 @@ func (f *follower) handlePing(from string, request health.PingRequest) health.Pi
 }
 
 // updateReaches raises the members' high-water marks to what they last reported, and returns all marks.
-func (f *follower) updateReaches() map[string]begin.Reach {
-	reported := map[string]begin.Reach{f.cfg.Name: f.data.OwnReach()}
+func (f *follower) updateReaches() map[string]startup.Reach {
+	reported := map[string]startup.Reach{f.cfg.Name: f.data.OwnReach()}
 	for name, r := range f.reports.All() {
 		reported[name] = r.Reach
 	}

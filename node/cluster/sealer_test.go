@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // seals returns how many of the journal's entries are seals. A seal commits the log to all entries before it.
@@ -89,40 +89,40 @@ func TestJournalIsSealedAfterWrites(t *testing.T) {
 
 // earlierRelease is a network on which nodes report as if their release knew only levels up to known.
 type earlierRelease struct {
-	calls.Network
+	peerrpc.Network
 	known *atomic.Uint32
 }
 
 // Connect implements Network.
-func (n earlierRelease) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+func (n earlierRelease) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	return &earlierReleaseLinks{links, n.known}, err
 }
 
 type earlierReleaseLinks struct {
-	calls.Links
+	peerrpc.Links
 	known *atomic.Uint32
 }
 
 // Call implements Links.
 func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method == calls.MethodFollow {
+	if method == peerrpc.MethodFollow {
 		var sent report.Report
-		if err := calls.Decode(request, &sent); err != nil {
+		if err := peerrpc.Decode(request, &sent); err != nil {
 			return nil, err
 		}
 		sent.MaxLevel = min(sent.MaxLevel, l.known.Load())
 		var err error
-		if request, err = calls.Encode(sent); err != nil {
+		if request, err = peerrpc.Encode(sent); err != nil {
 			return nil, err
 		}
 	}
 
 	answer, err := l.Links.Call(ctx, name, method, request)
-	var hello begin.HelloReply
-	if method == calls.MethodHello && err == nil && calls.Open(answer, &hello) == nil {
+	var hello startup.HelloReply
+	if method == peerrpc.MethodHello && err == nil && peerrpc.Open(answer, &hello) == nil {
 		hello.MaxLevel = min(hello.MaxLevel, l.known.Load())
-		return calls.Reply(hello, nil)
+		return peerrpc.Reply(hello, nil)
 	}
 	return answer, err
 }

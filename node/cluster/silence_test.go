@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // Raft reads the rest of a snapshot that it cannot store (here, all zeros) or refuses (here, of the unknown version
@@ -84,7 +84,7 @@ func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 		time.AfterFunc(time.Second, func() { f.net.isolate(s.name) })
 		ctx, cancel := context.WithTimeout(t.Context(), 2*membership.JoinSilenceTimeout)
 		defer cancel()
-		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
+		err := leader.Join(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "has been silent") {
 			t.Errorf("Join: got %v, want an error that the node has been silent", err)
 		}
@@ -103,7 +103,7 @@ func TestJoinWithShortTimeoutNamesWrongKey(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
+		err := leader.Join(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "gets no vote") || !strings.Contains(err.Error(), "key") {
 			t.Errorf("Join: got %v, want an error about the checkpoint key", err)
 		}

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
@@ -33,21 +33,21 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 		testkit.Eventually(t, "the warning ends", func() bool { return n1.SplitWarning() == "" })
 
 		for sender, test := range map[string]struct {
-			hello begin.HelloRequest
+			hello startup.HelloRequest
 			split bool
 		}{
-			"a node that was reset":       {begin.HelloRequest{}, false},
-			"a node that has rejoined":    {begin.HelloRequest{Begun: true, Term: n1.Status().Term}, false},
-			"a node with an unknown term": {begin.HelloRequest{Begun: true}, true},
+			"a node that was reset":       {startup.HelloRequest{}, false},
+			"a node that has rejoined":    {startup.HelloRequest{Begun: true, Term: n1.Status().Term}, false},
+			"a node with an unknown term": {startup.HelloRequest{Begun: true}, true},
 		} {
 			if got := n1.others.DetectSplit("n2", test.hello); got != test.split {
 				t.Errorf("a hello from %s shows a split: got %t, want %t", sender, got, test.split)
 			}
 		}
 
-		n1.data.Reaches.Note(map[string]begin.Reach{"n2": n1.data.OwnReach()})
+		n1.data.Reaches.Note(map[string]startup.Reach{"n2": n1.data.OwnReach()})
 		n1.data.Reaches.All(n1.raft.Members())
-		if n1.others.DetectSplit("n2", begin.HelloRequest{Begun: true}) {
+		if n1.others.DetectSplit("n2", startup.HelloRequest{Begun: true}) {
 			t.Error("a node with an unknown term that rejoined and was removed shows a split")
 		}
 	})
@@ -58,21 +58,21 @@ func TestSplitRevealsNothingToUnlistedFormerMember(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		f.createPassports("n1", 1)
 		n1 := f.server("n1").node()
-		record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 2, FormerMembers: []string{"n9"}})
+		record, err := peerrpc.Encode(startup.RecoveryRecord{Index: 1, Term: 2, FormerMembers: []string{"n9"}})
 		if err := errors.Join(err, n1.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 			t.Fatal(err)
 		}
 
-		reply, err := n1.handleHello("n9", begin.HelloRequest{Begun: true, Term: 1})
-		if err != nil || !reflect.DeepEqual(reply, begin.HelloReply{LeftBehind: true}) {
+		reply, err := n1.handleHello("n9", startup.HelloRequest{Begun: true, Term: 1})
+		if err != nil || !reflect.DeepEqual(reply, startup.HelloReply{LeftBehind: true}) {
 			t.Errorf("with old data: got %+v and %v, want only LeftBehind", reply, err)
 		}
-		for _, hello := range []begin.HelloRequest{{}, {Begun: true}, {Begun: true, Term: 2}} {
-			if _, err := n1.handleHello("n9", hello); !errors.Is(err, calls.ErrCallerNotMember) {
+		for _, hello := range []startup.HelloRequest{{}, {Begun: true}, {Begun: true, Term: 2}} {
+			if _, err := n1.handleHello("n9", hello); !errors.Is(err, peerrpc.ErrCallerNotMember) {
 				t.Errorf("%+v: got %v, want a rejection", hello, err)
 			}
 		}
-		if n1.mayCall("n9", calls.MethodAdmit) {
+		if n1.mayCall("n9", peerrpc.MethodAdmit) {
 			t.Error("the former member may ask for admission")
 		}
 	})
@@ -85,10 +85,10 @@ func TestSplitClaimOfRemovedNodeIsIgnored(t *testing.T) {
 		n1.mustRemove(t, "n3")
 		testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.Believes("n3") })
 		f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
-			return calls.Reply(begin.HelloReply{LeftBehind: true}, nil)
+			return peerrpc.Reply(startup.HelloReply{LeftBehind: true}, nil)
 		})
 
-		answer := n1.others.Hello(t.Context(), calls.Peer{Name: "n3"}, true)
+		answer := n1.others.Hello(t.Context(), peerrpc.Peer{Name: "n3"}, true)
 		if !answer.Hello.LeftBehind || answer.Err == nil {
 			t.Errorf("got %+v, want the claim, and an error for the missing status", answer)
 		}

@@ -13,14 +13,14 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 )
 
 // MaxRPCsInFlight is how many Raft messages may be in flight to one node. With two, which turns on pipelining, a sender can
@@ -89,13 +89,13 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	cfg = cfg.withDefaults()
 	cfg.event = newReporter(log, cfg.onEvent)
 
-	if err := files.MakeDir(vfs.Default, cfg.Dir); err != nil {
+	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return nil, err
 	}
-	if err := files.RemoveTemporary(cfg.Dir); err != nil {
+	if err := vfsutil.RemoveTemporary(cfg.Dir); err != nil {
 		return nil, err
 	}
-	if err := begin.CheckFit(cfg.Dir, stateDir); err != nil { // refuses a state that an earlier run has marked as wrong
+	if err := startup.CheckFit(cfg.Dir, stateDir); err != nil { // refuses a state that an earlier run has marked as wrong
 		return nil, err
 	}
 
@@ -107,11 +107,11 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	watch.Event = cfg.event
 
 	life := lifecycle.New()
-	data, err := begin.OpenData(cfg.beginConfig(), st, stateDir, life.Fail)
+	data, err := startup.OpenData(cfg.beginConfig(), st, stateDir, life.Fail)
 	if err != nil {
 		return nil, err
 	}
-	ready, err := begin.Prepare(ctx, life.Context(), cfg.beginConfig(), data)
+	ready, err := startup.Prepare(ctx, life.Context(), cfg.beginConfig(), data)
 	if err != nil {
 		return nil, errors.Join(err, data.Log.Close())
 	}
@@ -133,7 +133,7 @@ func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
 }
 
 // startNode starts Raft and the background loops.
-func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
+func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
 	c := newCluster(cfg, life, ready, watch)
 	logger := newRaftLogger(log, c.expectsFailure)
 	filter, err := c.newFilter()
@@ -174,7 +174,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *
 	return c, nil
 }
 
-func openTransport(name string, others *begin.Others, accepts func(from string) bool) (*transport.Base, error) {
+func openTransport(name string, others *startup.Others, accepts func(from string) bool) (*transport.Base, error) {
 	if others.Alone() {
 		return transport.Loopback(name), nil
 	}
@@ -223,7 +223,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 // participate lets this node take part in Raft. The only voter starts its election at once.
 func (c *Cluster) participate() {
 	c.participation.Start()
-	if begin.SoleVoter(c.raft.Members(), c.cfg.Name) {
+	if startup.SoleVoter(c.raft.Members(), c.cfg.Name) {
 		c.transport.StartElection(c.cfg.Name)
 	}
 }

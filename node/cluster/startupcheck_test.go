@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -49,7 +49,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 			s.fs = nil
 			s.start()
 			testkit.Eventually(t, name+" is joined", func() bool {
-				return f.leader().Join(timeoutContext(t), calls.Peer{Name: name, Address: addressOf(name)}, replica) == nil
+				return f.leader().Join(timeoutContext(t), peerrpc.Peer{Name: name, Address: addressOf(name)}, replica) == nil
 			})
 			return s
 		}
@@ -86,7 +86,7 @@ func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, begin.RecoverOptions{}); !errors.Is(err, registry.Conflict) {
+		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, startup.RecoverOptions{}); !errors.Is(err, registry.Conflict) {
 			t.Errorf("recover n3 beside n2: got %v, want a conflict, since they are a majority", err)
 		}
 	})
@@ -99,10 +99,10 @@ func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 		var logged []string
 		check := n.newStartupCheck()
 		check.Event = func(_ event.Kind, message string, _ ...any) { logged = append(logged, message) }
-		check.AskKnown = func(context.Context, begin.Greeting) []begin.Answer {
-			return []begin.Answer{
-				{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},
-				{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: n.data.Registry()}},
+		check.AskKnown = func(context.Context, startup.Greeting) []startup.Answer {
+			return []startup.Answer{
+				{Peer: peerrpc.Peer{Name: "r1"}, Hello: startup.HelloReply{Registry: []byte("another")}},
+				{Peer: peerrpc.Peer{Name: "r2"}, Hello: startup.HelloReply{Registry: n.data.Registry()}},
 			}
 		}
 

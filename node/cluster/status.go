@@ -9,11 +9,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -226,9 +226,9 @@ func (c *Cluster) checkServesReads() error {
 // an older copy (membership.StartupCheck).
 func (c *Cluster) startupCheckPendingError() error {
 	voters := "the voters"
-	if names := begin.VotersAmong(c.data.Members()); len(names) > 0 {
+	if names := startup.VotersAmong(c.data.Members()); len(names) > 0 {
 		voters = strings.Join(names, ", ")
 	}
-	return calls.Unavailable("node %s first asks the others how far its data reached: it waits for a majority of %s",
+	return peerrpc.Unavailable("node %s first asks the others how far its data reached: it waits for a majority of %s",
 		c.cfg.Name, voters)
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // A node is ready when it has lately applied all that its leader had committed, takes part in Raft, and
@@ -30,7 +30,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		disk := new(logDisk)
 		log := newLog(t, disk)
 		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: steadyClock{}}
-		ready := begin.Ready{Data: &begin.Data{State: st, Log: log}, Others: new(begin.Others)}
+		ready := startup.Ready{Data: &startup.Data{State: st, Log: log}, Others: new(startup.Others)}
 		c := newCluster(cfg, lifecycle.New(), ready, nil)
 		c.clocks.Epoch = began
 		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {

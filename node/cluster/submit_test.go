@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/peertext"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // Submitting an operation again returns its first result, marked as known, and adds nothing to the Raft log.
@@ -315,7 +315,7 @@ func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 		current := n.writes.leadership.Leading()
 		earlier := &lifecycle.LeaderTerm{Term: current.Term - 1}
 
-		for term, want := range map[*lifecycle.LeaderTerm]error{current: nil, earlier: calls.ErrNoLeader} {
+		for term, want := range map[*lifecycle.LeaderTerm]error{current: nil, earlier: peerrpc.ErrNoLeader} {
 			result := make(chan outcome, 1)
 			n.writes.proposer.queue <- proposal{command: state.TickProposal().Command(), term: term, outcome: result}
 			if got := (<-result).err; !errors.Is(got, want) {

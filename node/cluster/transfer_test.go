@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // pausedTransfer is a cluster whose leader n1 has sent a part of a snapshot to the replica r1.
@@ -29,7 +29,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	var line gate // while it is shut, pass blocks
 
 	network := newNet()
-	network.timeout = calls.MaxSnapshotPause
+	network.timeout = peerrpc.MaxSnapshotPause
 	network.onInstall = func(_, _ string, data io.Reader) io.Reader {
 		p.copies.Add(1)
 		return &triggerReader{Reader: data, at: partialSnapshotBytes, do: func() error {
@@ -49,7 +49,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 
 	replica := p.add("r1", true)
 	replica.start()
-	leader.mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+	leader.mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 	testkit.Eventually(t, "r1 waits for the rest of a snapshot", func() bool {
 		return replica.node() != nil && replica.node().machine.AwaitsSender()
 	})
@@ -141,7 +141,7 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 		testkit.Eventually(t, "the join names the lack of space", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err := leader.Join(ctx, calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
+			err := leader.Join(ctx, peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
 			return err != nil && strings.Contains(err.Error(), "no room for a copy")
 		})
 		if open := leader.data.StateDir.Snapshots(); copies.Load() != 0 || len(open) != 0 {

@@ -6,16 +6,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/peertext"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/internal/peertext"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // maxAttempts is how often a write is validated and proposed at most. Validation takes no lock, so another write may change a
@@ -29,7 +29,7 @@ type writes struct {
 	life       *lifecycle.Lifetime
 	raft       *lifecycle.Raft
 	state      *state.Store
-	others     *begin.Others
+	others     *startup.Others
 	machine    *fsm.Machine
 	leadership *leadership
 	reads      *reads
@@ -142,7 +142,7 @@ func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, er
 
 	leader := w.raft.LeaderName()
 	if leader == "" || leader == w.cfg.Name {
-		return state.Result{}, w.leadership.Explain(calls.ErrNoLeader)
+		return state.Result{}, w.leadership.Explain(peerrpc.ErrNoLeader)
 	}
 	return w.forward(ctx, leader, s)
 }
@@ -179,7 +179,7 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, v
 		}
 	}
 
-	return state.Result{}, calls.Unavailable("the records that this depends on changed %d times meanwhile: "+
+	return state.Result{}, peerrpc.Unavailable("the records that this depends on changed %d times meanwhile: "+
 		"nothing was written, try again", maxAttempts)
 }
 
@@ -217,7 +217,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Prior
 		return stateWriteError(err)
 	}
 	if term == nil {
-		return w.leadership.Explain(calls.ErrNoLeader)
+		return w.leadership.Explain(peerrpc.ErrNoLeader)
 	}
 	return nil
 }
@@ -254,7 +254,7 @@ func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm,
 }
 
 func queueFullError() error {
-	return calls.Unavailable("too many writes are waiting: nothing was written, try again")
+	return peerrpc.Unavailable("too many writes are waiting: nothing was written, try again")
 }
 
 // Propose proposes a command of this node's own, and waits until it is applied.

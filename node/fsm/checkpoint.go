@@ -8,9 +8,9 @@ import (
 	"io"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/archive"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // This file makes snapshots of the state, the registry's Pebble database: to send to another node, to back up, or to verify.

@@ -9,8 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/files"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/state"
 )
 
 // A crash can leave other states and checkpoints beside the active state. The next start removes them,
@@ -38,7 +38,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 			for _, name := range []string{
 				"raft", active, firstState, // the first state may have been active before
 				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),
-				stateDir.newName(7, 1), stateDir.newName(8, 1) + partial, pointerFile + files.TemporarySuffix,
+				stateDir.newName(7, 1), stateDir.newName(8, 1) + partial, pointerFile + vfsutil.TemporarySuffix,
 			} {
 				if err := fs.MkdirAll(fs.PathJoin("data", name, "full"), 0o700); err != nil {
 					t.Fatal(err)
@@ -70,7 +70,7 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	dir := t.TempDir()
 	names := []string{"checkpoint-key.pem", "state-copy", "state-2026-07-01.backup", "state.backup"}
 	for _, name := range names {
-		if err := files.Create(path.Join(dir, name), nil, 0o600); err != nil {
+		if err := vfsutil.Create(path.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

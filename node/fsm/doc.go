@@ -1,5 +1,5 @@
 // Package fsm adapts the registry's state to Raft: it has the finite state machine that applies entries, the snapshot
-// store, and the directory of state databases (DESIGN 9). The state itself is in registry/state.
+// store, and the directory of state databases (DESIGN 9). The state itself is in node/state.
 //
 //	Machine     machine.go     applies committed entries, and tracks the applied index
 //	Snapshots   snapshots.go   is Raft's snapshot store: sends the state to other nodes, and installs theirs
@@ -8,7 +8,4 @@
 //
 // DESIGN.md beside this file explains why a Raft snapshot copies nothing, and how a snapshot is installed. Start reading
 // at Machine.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package fsm

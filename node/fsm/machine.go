@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // Node is the node that a Machine belongs to.

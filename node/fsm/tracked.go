@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // This file tracks the snapshots in a Dir. A snapshot has hard links to the state's tables, so it keeps erased data on the disk

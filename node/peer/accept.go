@@ -9,7 +9,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 )
 
 // This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one

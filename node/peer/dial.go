@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 )
 
 // This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for

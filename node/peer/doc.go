@@ -25,7 +25,4 @@
 //
 // Start reading at Mesh (mesh.go); accept.go and dial.go are the two ends of a connection. Authority
 // (issue.go) makes the certificates.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package peer

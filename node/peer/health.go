@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // This file finds the causes on this machine that cut a node off from the others. Its texts name no path and no host.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/testkit"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // identity is a node's certificate and the certificate authorities that it trusts. It is immutable; Reload replaces it.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/testkit"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 )
 
 const (

@@ -3,7 +3,7 @@ package peer
 import (
 	"crypto/tls"
 
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // Stamps detects changes to a set of files, such as certificates, by remembering a fingerprint (stamp) of them.

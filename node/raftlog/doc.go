@@ -8,7 +8,4 @@
 //	stable    stable.go       the raft.StableStore that Raft uses, which must never return an error
 //
 // DESIGN.md beside this file has the rules and the hazards. Start reading at Log.
-//
-// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
-// ARCHITECTURE.md.
 package raftlog

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/files"
 )
 
 // FileName is the name of the log's file in a node's directory.
@@ -45,7 +45,7 @@ type Log struct {
 	path    string
 	open    func(path string) (File, error)
 	fail    func(error)
-	syncDir func(dir string) error // files.SyncDir; tests inject failures here
+	syncDir func(dir string) error // vfsutil.SyncDir; tests inject failures here
 
 	size              sizeEstimate
 	times             prometheus.Histogram  // durations of StoreLogs
@@ -71,7 +71,7 @@ func Open(path string, open func(path string) (File, error), fail func(error)) (
 
 	l := &Log{
 		path: path, open: open, fail: fail, mu: newRWLock(), file: file, openedAt: time.Now(), times: newHistogram(),
-		syncDir: func(dir string) error { return files.SyncDir(vfs.Default, dir) },
+		syncDir: func(dir string) error { return vfsutil.SyncDir(vfs.Default, dir) },
 	}
 	if err := l.measure(); err != nil {
 		return nil, errors.Join(err, file.Close())

@@ -11,8 +11,8 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/files"
 )
 
 // fakeNode gives the guarded log the indexes of its node.
@@ -325,7 +325,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	if err := s.Rewrite(t.Context()); err == nil {
 		t.Fatal("Rewrite onto a directory: got nil, want an error")
 	}
-	if _, err := os.Stat(s.path + files.TemporarySuffix); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(s.path + vfsutil.TemporarySuffix); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the new file is still there: %v", err)
 	}
 

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/files"
 )
 
 // termsOf returns the term of each entry, by index.
@@ -93,7 +93,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			path := s.path + files.TemporarySuffix
+			path := s.path + vfsutil.TemporarySuffix
 			db, err := boltlog.Open(path, boltlog.Options(1<<20))
 			if err != nil {
 				t.Fatal(err)
@@ -186,7 +186,7 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 func TestRewriteCopiesUnderReadLock(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 300, 300)
-	db, err := boltlog.Open(s.path+files.TemporarySuffix, boltlog.Options(1<<20))
+	db, err := boltlog.Open(s.path+vfsutil.TemporarySuffix, boltlog.Options(1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/dcann/dcann/internal/core/audit/logrules"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -13,16 +12,13 @@ import (
 // Replay judges the leaves of one log, from the first on, by the rules that leaves show (DESIGN 11). It takes
 // 140 bytes of memory for each subject. It is not safe for concurrent use, and of no use after an error.
 type Replay struct {
-	rules    logrules.Checker
-	subjects merkle.WholeMap[logrules.Note]
+	rules    Checker
+	subjects merkle.WholeMap[SubjectState]
 }
-
-// ErrUnknownType says that a leaf cannot be judged. That is no lie: the registry may run a later release.
-var ErrUnknownType = logrules.ErrUnknownType
 
 // NewReplay returns the Replay of an empty log. origin is <host>/<country> or <host>/<country>/<epoch>.
 func NewReplay(origin string) *Replay {
-	return &Replay{rules: logrules.New(origin, logrules.Position{})}
+	return &Replay{rules: NewChecker(origin, Position{})}
 }
 
 // Subjects returns how many subjects the map has.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry"
 )
 

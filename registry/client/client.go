@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/retrywindow"
-	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/retrywindow"
+	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/elapsed"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -42,7 +42,7 @@ func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, err
 	case <-ctx.Done():
 		return wire.Registry{}, unreachable(c.Base(), ctx.Err())
 	}
-	if !elapsed.Reached(kept.expires) {
+	if !timeutil.Reached(kept.expires) {
 		return kept.about, nil
 	}
 	if kept.failedAt.After(called) {

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -192,7 +192,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 		return nil
 	}
 	r.pause = min(2*r.pause, lastPause)
-	sleep.For(ctx, wait)
+	timeutil.Sleep(ctx, wait)
 	return ctx.Err()
 }
 

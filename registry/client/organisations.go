@@ -6,7 +6,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -73,7 +73,7 @@ func (c *Client) organisationsWithinQuota(ctx context.Context, q wire.Organisati
 		if !errors.Is(err, registry.Quota) || wait <= 0 || wait > time.Until(deadline) {
 			return page, err
 		}
-		if !sleep.For(ctx, wait) {
+		if !timeutil.Sleep(ctx, wait) {
 			return page, err
 		}
 	}

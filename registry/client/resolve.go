@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/retrywindow"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/retrywindow"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -121,7 +121,7 @@ func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 		}
 
 		refusal := b.pendingRefusal()
-		if !sleep.For(ctx, max(jitter(pause), refusal.RetryAfter)) {
+		if !timeutil.Sleep(ctx, max(jitter(pause), refusal.RetryAfter)) {
 			return refusal
 		}
 	}

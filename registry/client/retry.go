@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -34,7 +34,7 @@ func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 		if time.Now().Add(wait).After(deadline) {
 			return err
 		}
-		if !sleep.For(ctx, wait) {
+		if !timeutil.Sleep(ctx, wait) {
 			return err
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/requestid"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/httpheader"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -73,7 +73,7 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		Kind:      kind,
 		Detail:    fmt.Sprintf("%s answered with status %d: %q", shown, res.StatusCode, says),
 		Cause:     cause.Status(res.StatusCode).Or(cause.InText(says)).Err(),
-		RequestID: requestid.In(res.Header),
+		RequestID: httpheader.RequestIDIn(res.Header),
 	}
 	if kind == registry.Unavailable {
 		refusal.RetryAfter = wire.ReadProblem(res.StatusCode, res.Header, nil, now()).RetryAfter

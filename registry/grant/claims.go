@@ -14,7 +14,7 @@ import (
 // LinkKind is the kind of identity that an attestor confirms.
 type LinkKind string
 
-// The kinds. internal/apps/FORMAT.md lists their claims.
+// The kinds. apps/FORMAT.md lists their claims.
 const (
 	LinkPassport  LinkKind = "passport" // a state's passport or identity card
 	LinkMobile    LinkKind = "mobile"

@@ -1,6 +1,6 @@
 // Package grant defines the permissions that a holder gives to companies (DESIGN 7). It does no I/O and
 // reads no clock, so wallets, gates and companies all validate a permission with the same code.
-// internal/apps/FORMAT.md specifies every signed format.
+// apps/FORMAT.md specifies every signed format.
 //
 //	Request      a company's request for a permission, sent in a link
 //	Grant        the holder's approval, deposited at the gate of the holder's vault

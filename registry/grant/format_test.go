@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file has the examples of internal/apps/FORMAT.md, which all tests of the package use as fixtures.
+// This file has the examples of apps/FORMAT.md, which all tests of the package use as fixtures.
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -39,7 +39,7 @@ const (
 // shopEpoch is the epoch of the shop's accreditation. A grant is valid only in the epoch that it names.
 const shopEpoch = 4
 
-// The parties of the examples in internal/apps/FORMAT.md.
+// The parties of the examples in apps/FORMAT.md.
 var (
 	alice = grant.Signer{ID: idOf("alice"), KeyID: "grant-1", Key: seededKey(6)}
 	shop  = grant.Signer{ID: idOf("shop"), KeyID: "sign-1", Key: seededKey(9)}
@@ -112,10 +112,10 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 	return all
 }
 
-// TestFormatVectors makes the vectors of internal/apps/FORMAT.md again. Ed25519 signs the same text in the same way.
+// TestFormatVectors makes the vectors of apps/FORMAT.md again. Ed25519 signs the same text in the same way.
 func TestFormatVectors(t *testing.T) {
 	documented := map[string]string{}
-	format := string(must(os.ReadFile("../../internal/apps/FORMAT.md")))
+	format := string(must(os.ReadFile("../../apps/FORMAT.md")))
 	labelled := regexp.MustCompile(`(?m)^(The [a-z' ]+):\n\n    (.+)$`)
 	for _, m := range labelled.FindAllStringSubmatch(format, -1) {
 		documented[m[1]] = m[2]
@@ -148,7 +148,7 @@ func TestFormatVectors(t *testing.T) {
 	delete(want, "The second receipt's header")
 	for label, text := range want {
 		if documented[label] != text {
-			t.Errorf("internal/apps/FORMAT.md should have\n%s:\n\n    %s\n", label, text)
+			t.Errorf("apps/FORMAT.md should have\n%s:\n\n    %s\n", label, text)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The form of grants and assertions has its table in resolver/gate/testdata.
+// The form of grants and assertions has its table in apps/gate/testdata.
 
 // validFacts returns facts under which Check allows a read with the example grant.
 func validFacts() *grant.Facts {

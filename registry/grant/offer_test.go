@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// exampleListing returns the content of the example offer in internal/apps/FORMAT.md.
+// exampleListing returns the content of the example offer in apps/FORMAT.md.
 func exampleListing() grant.Listing {
 	l := grant.Listing{Ask: exampleAsk(), ID: "city-bike", Title: "Money for your purchases", Tags: []string{"bicycle", "sport"}}
 	l.State, l.Nonce = "", ""
@@ -32,12 +32,12 @@ func offerWith(by grant.Signer, typ, old, new string) string {
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, []byte(payload))).Compact()
 }
 
-// internal/apps/FORMAT.md must show the payload and signature that the code makes for the example offer.
+// apps/FORMAT.md must show the payload and signature that the code makes for the example offer.
 func TestOfferVector(t *testing.T) {
 	want := fmt.Sprintf("The offer's payload:\n\n    %s\n\nThe offer's signature:\n\n    %s\n",
 		payloadOf(exampleOffer().Text()), strings.Split(exampleOffer().Text(), ".")[2])
-	if !strings.Contains(string(must(os.ReadFile("../../internal/apps/FORMAT.md"))), want) {
-		t.Errorf("internal/apps/FORMAT.md should have\n%s", want)
+	if !strings.Contains(string(must(os.ReadFile("../../apps/FORMAT.md"))), want) {
+		t.Errorf("apps/FORMAT.md should have\n%s", want)
 	}
 }
 

@@ -174,7 +174,7 @@ func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 	return key.Key, s.message.Verify(public)
 }
 
-// CoveredBy checks that a grant gives at least what is requested, with the same promises (internal/apps/FORMAT.md, "Sign-in"). It
+// CoveredBy checks that a grant gives at least what is requested, with the same promises (apps/FORMAT.md, "Sign-in"). It
 // ignores the grant's first month, lifetime and optional claims, because the holder chooses those. It does not check
 // the company or the grant's status, and does not verify links. The error's kind is Invalid.
 func (a Ask) CoveredBy(g *Content) error {

@@ -3,7 +3,7 @@ package merkle
 import (
 	"fmt"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 )
 
 // Kind says what sort of thing went wrong. It is an error itself, for errors.Is(err, merkle.Unproven).

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dcann/dcann/internal/plumbing/formatversion"
+	"github.com/dcann/dcann/internal/formatversion"
 )
 
 // Hash is a SHA-256 hash. String returns it in base64, as checkpoints write it.

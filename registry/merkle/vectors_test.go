@@ -147,7 +147,7 @@ func openings(leaves []Leaf) map[Key]Opening {
 	return contents
 }
 
-// TestVectors compares testdata with what this package computes. TestJavaScript in internal/e2e/javascript has another
+// TestVectors compares testdata with what this package computes. TestJavaScript in scripts/e2e/javascript has another
 // implementation check the same file.
 func TestVectors(t *testing.T) {
 	t.Parallel()

@@ -10,7 +10,7 @@
 //
 // All tables are of Unicode 17 and are compiled in. Go's own tables change with its releases, and two nodes
 // would then judge differently. Fold decides which rows a registry writes, so a change of its tables is a
-// change of a rule: see registry/state/DESIGN.md, "Cluster versions".
+// change of a rule: see node/state/DESIGN.md, "Cluster versions".
 package names
 
 //go:generate node generate.mjs

@@ -1,4 +1,4 @@
-// Package shape says what the records in a vault look like (internal/apps/FORMAT.md, "Shapes").
+// Package shape says what the records in a vault look like (apps/FORMAT.md, "Shapes").
 //
 // A shape is a JSON Schema for one record, and the class of the strands that hold such records. A file has one record
 // on each line, and a name such as purchase/2026-03.amazon.ndjson. Writers call Shape.Check, and readers Shape.Lines.

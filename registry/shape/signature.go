@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TypSignature is the type in the header of a signature under records (internal/apps/FORMAT.md, "Signed records").
+// TypSignature is the type in the header of a signature under records (apps/FORMAT.md, "Signed records").
 const TypSignature = "dcann-records+jwt"
 
 // The reasons why a signature does not count, beside grant.EpochChanged and those of a missing proof.

@@ -20,7 +20,7 @@ import (
 const signedLines = `{"id":"1","orderDate":"2026-11-18","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 	`"priceCurrency":"EUR"}` + "\n"
 
-// signedExample returns the example of internal/apps/FORMAT.md, with its company and its passport.
+// signedExample returns the example of apps/FORMAT.md, with its company and its passport.
 func signedExample(t testing.TB) (file []byte, shop grant.Signer, alice registry.ID) {
 	id := func(name string) registry.ID { return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name)))) }
 	shop = grant.Signer{ID: id("shop"), KeyID: "sign-1", Key: testkit.SeededKey(bytes.Repeat([]byte{9}, 32))}
@@ -31,12 +31,12 @@ func signedExample(t testing.TB) (file []byte, shop grant.Signer, alice registry
 	return file, shop, id("alice")
 }
 
-// internal/apps/FORMAT.md must show exactly the file that Sign produces, as an indented code block.
+// apps/FORMAT.md must show exactly the file that Sign produces, as an indented code block.
 func TestFormatHasTheSignedExample(t *testing.T) {
 	file, _, _ := signedExample(t)
 	indented := regexp.MustCompile(`(?m)^\{`).ReplaceAll(file, []byte("    {"))
-	if format, err := os.ReadFile("../../internal/apps/FORMAT.md"); err != nil || !bytes.Contains(format, indented) {
-		t.Errorf("internal/apps/FORMAT.md lacks this file (%v):\n%s", err, indented)
+	if format, err := os.ReadFile("../../apps/FORMAT.md"); err != nil || !bytes.Contains(format, indented) {
+		t.Errorf("apps/FORMAT.md lacks this file (%v):\n%s", err, indented)
 	}
 }
 

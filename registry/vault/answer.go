@@ -10,13 +10,13 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/requestid"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/httpheader"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file decides whether an answer is the gate's, or that of a proxy in front of it (internal/apps/FORMAT.md, "Whose answer it
+// This file decides whether an answer is the gate's, or that of a proxy in front of it (apps/FORMAT.md, "Whose answer it
 // is").
 
 // HeaderGate is on every answer of a gate with FeatureMark. It is no defence against a hostile proxy.
@@ -84,7 +84,7 @@ func Refusal(answer *http.Response) error {
 	}
 	refusal := p.err(answer.StatusCode)
 	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
-	refusal.RequestID = requestid.In(answer.Header)
+	refusal.RequestID = httpheader.RequestIDIn(answer.Header)
 	return refusal
 }
 
@@ -98,7 +98,7 @@ func foreign(vault string, answer *http.Response) error {
 	}
 
 	e.RetryAfter = RetryAfter(answer.Header)
-	e.RequestID = requestid.In(answer.Header)
+	e.RequestID = httpheader.RequestIDIn(answer.Header)
 	return e
 }
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/httpheader"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/internal/retryafter"
 )
 
 const (
@@ -201,7 +201,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 }
 
 // RetryAfter returns the wait that the header Retry-After asks for, in seconds or as a date (RFC 9110). It is 0 without one.
-func RetryAfter(h http.Header) time.Duration { return retryafter.Parse(h, time.Now()) }
+func RetryAfter(h http.Header) time.Duration { return httpheader.ParseRetryAfter(h, time.Now()) }
 
 // sized is a body with its length, or with -1.
 type sized struct {

@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// Move takes a step of a move at the place with this id (internal/apps/FORMAT.md, "Moving a strand"). It can be repeated. It
+// Move takes a step of a move at the place with this id (apps/FORMAT.md, "Moving a strand"). It can be repeated. It
 // needs FeatureMoves.
 func (s *Session) Move(ctx context.Context, id string, step PlaceRequest) (Place, error) {
 	return s.putPlace(ctx, id, step)

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry/grant"
 )
 

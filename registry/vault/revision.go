@@ -8,7 +8,7 @@ import (
 // HeaderRevision has the Revision of the gate's last write of a file at an upstream. Only the holder gets it.
 const HeaderRevision = "Dcann-Revision"
 
-// Revision orders the versions of a file at an upstream, whose own times prove nothing after a restore (internal/apps/FORMAT.md,
+// Revision orders the versions of a file at an upstream, whose own times prove nothing after a restore (apps/FORMAT.md,
 // "Files"). Within a series, each version has overwritten the one before it. The zero value is an unknown revision.
 type Revision struct {
 	Series string `json:"series"`

@@ -15,7 +15,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/elapsed"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -49,7 +49,7 @@ func (g *Gate) As(by grant.Signer, scope Scope) *Session {
 func (s *Session) Token(ctx context.Context) (*Token, error) {
 	s.fetching <- struct{}{}
 	defer func() { <-s.fetching }()
-	if t := s.token.Load(); t != nil && !elapsed.Reached(s.until) {
+	if t := s.token.Load(); t != nil && !timeutil.Reached(s.until) {
 		return t, nil
 	}
 

@@ -18,7 +18,7 @@ import (
 )
 
 // A gate is the server in front of a vault. In each case, a fake gate gives one hostile response, at the path that
-// ends in route. The tests of resolver/gate cover honest gates.
+// ends in route. The tests of apps/gate cover honest gates.
 func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	key := testkit.Key()

@@ -6,8 +6,8 @@ import (
 	"io"
 	"io/fs"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry/jws"
 )
 

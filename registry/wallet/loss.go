@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dcann/dcann/internal/core/protocols/repair"
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/repair"
 )
 
 // Loss is what a restore of a registry has taken from a record that the wallet keeps a proof of.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/plumbing/skew"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/skew"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -120,7 +120,7 @@ func (m *mover) leave(ctx context.Context) error {
 			waiting = true
 			m.say("1/4: the transfer is signed; waiting until it is final, at %s", wire.Time(final))
 		default:
-			sleep.For(ctx, max(left, 200*time.Millisecond))
+			timeutil.Sleep(ctx, max(left, 200*time.Millisecond))
 		}
 		if err != nil {
 			return err

@@ -12,9 +12,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 )
 
 // Outbox is a file that holds a signed object from before it is sent until its answer has been shown. The
@@ -90,7 +90,7 @@ func (b *Outbox) open(ctx context.Context, waits func()) error {
 		if first {
 			waits()
 		}
-		if !sleep.For(ctx, outboxPoll) {
+		if !timeutil.Sleep(ctx, outboxPoll) {
 			return ctx.Err()
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )

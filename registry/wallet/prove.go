@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 )
@@ -153,7 +153,7 @@ func (w *Wallet) keepStrands(l Letter) error {
 // the clock would make the registry refuse the next one as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
-		sleep.For(ctx, min(ahead, time.Second))
+		timeutil.Sleep(ctx, min(ahead, time.Second))
 	}
 	return max(w.now().Unix(), iat+1)
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/hostfs"
 )
 
 // hasModes is true where the mode of a file says who can read it.

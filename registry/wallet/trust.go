@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"

@@ -11,10 +11,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/requestid"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/httpheader"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/internal/retryafter"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -175,7 +174,7 @@ func (p Problem) Err() *registry.Error {
 
 	return &registry.Error{
 		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
-		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why.Err(), RequestID: requestid.InURN(p.Instance),
+		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why.Err(), RequestID: httpheader.RequestIDInURN(p.Instance),
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }
@@ -198,7 +197,7 @@ func known(k registry.Kind) bool {
 func ReadProblem(status int, header http.Header, body []byte, now time.Time) *registry.Error {
 	p, unread := decodeProblem(status, header, body)
 	if p.RetryAfter == 0 {
-		p.RetryAfter = int64(math.Ceil(retryafter.Parse(header, now).Seconds()))
+		p.RetryAfter = int64(math.Ceil(httpheader.ParseRetryAfter(header, now).Seconds()))
 	}
 
 	err := p.Err()
@@ -206,7 +205,7 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 		err.Detail = unread
 		err.Cause = cause.Status(status).Err()
 	}
-	err.RequestID = cmp.Or(requestid.In(header), err.RequestID)
+	err.RequestID = cmp.Or(httpheader.RequestIDIn(header), err.RequestID)
 	return err
 }
 

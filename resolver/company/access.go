@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/dcann/dcann/internal/plumbing/elapsed"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -96,7 +96,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		}
 	}
 
-	good := func(s *state) bool { return s != refused && !elapsed.Reached(s.renew) }
+	good := func(s *state) bool { return s != refused && !timeutil.Reached(s.renew) }
 	if s := a.state.Load(); good(s) {
 		return s, nil
 	}

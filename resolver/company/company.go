@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/plumbing/elapsed"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -108,7 +108,7 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {
-		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && elapsed.Since(d.at) < life(d.gate) {
+		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && timeutil.Since(d.at) < life(d.gate) {
 			return d, nil
 		}
 	}

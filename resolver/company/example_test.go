@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"

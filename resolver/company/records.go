@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
@@ -246,5 +246,5 @@ func waitedForRateLimit(ctx context.Context, err error) bool {
 		return false
 	}
 	wait := min(refusal.RetryAfter, time.Minute) // a proxy's Retry-After can be years
-	return sleep.For(ctx, max(wait, 100*time.Millisecond))
+	return timeutil.Sleep(ctx, max(wait, 100*time.Millisecond))
 }

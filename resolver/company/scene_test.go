@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

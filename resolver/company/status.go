@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file decides whether a stored grant has ended (internal/apps/FORMAT.md, "The state of a stored grant").
+// This file decides whether a stored grant has ended (apps/FORMAT.md, "The state of a stored grant").
 
 // State says what to do with the data that was read under a grant.
 type State string

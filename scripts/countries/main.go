@@ -5,7 +5,7 @@
 //	go run ./scripts/countries -bench       the figures of the resolver, on loopback
 //	go run ./scripts/countries -cold 5      five cold batches: the medians of their time and processor time, in seconds
 //
-// The exit code is 1 if the run fails. internal/e2e/countries says what it checks.
+// The exit code is 1 if the run fails. scripts/e2e/countries says what it checks.
 package main
 
 import (
@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/internal/e2e/countries"
+	"github.com/dcann/dcann/scripts/e2e/countries"
 )
 
 func main() {

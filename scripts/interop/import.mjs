@@ -17,11 +17,11 @@ import {
 import Ajv from 'ajv/dist/2020.js'
 import Papa from 'papaparse'
 import { SaxesParser } from 'saxes'
-import { CsvReader } from './client/import/csv.js'
-import { readExport } from './client/import/index.js'
-import { Tokenizer } from './client/import/markup.js'
-import { samples, seeded, zip } from './client/test/exports.js'
-import { withUsualSign } from './client/test/import-answers.js'
+import { CsvReader } from './importer/csv.js'
+import { readExport } from './importer/index.js'
+import { Tokenizer } from './importer/markup.js'
+import { samples, seeded, zip } from './importer/test/exports.js'
+import { withUsualSign } from './importer/test/import-answers.js'
 import { readZip } from './client/zip.js'
 
 configure({ useWebWorkers: false })

@@ -42,7 +42,7 @@ bundle() {
 }
 
 client=../../registry/client/js/lib
-wallet=../../internal/apps/webwallet/page/lib
+wallet=../../apps/webwallet/page/lib
 
 # The bundle of @noble/curves has parts of @noble/hashes, whose licence has the same text.
 bundle @noble/curves /abstract/weierstrass.js weierstrass "$wallet/noble-curves.min.js"

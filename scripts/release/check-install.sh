@@ -94,7 +94,6 @@ check_npm() {
   [[ $(node -p 'require("./node_modules/@dcann/client/package.json").version') == "$number"* ]]
   [ -s node_modules/@dcann/client/resolver.d.ts ]
   node --input-type=module --eval 'import "@dcann/client"; import "@dcann/client/resolver"; import "@dcann/client/company"'
-  node_modules/.bin/dcann-import --help >/dev/null
 }
 
 # The network is gone, so the wheel's dependency comes from Debian.

@@ -18,7 +18,7 @@ var copied = [][2]string{
 	{"docs/*/*.md", docDir + "docs/"}, {"docs/*/*.svg", docDir + "docs/"}, {"docs/*/*.png", docDir + "docs/"},
 	{"docs/recipes/*.*", docDir + "docs/recipes/"}, {"docs/recipes/*/*.go", docDir + "docs/recipes/"},
 	{"registry/*.md", docDir + "registry/"}, {"registry/*.svg", docDir + "registry/"},
-	{"internal/apps/FORMAT.md", docDir + "internal/apps/"},
+	{"apps/FORMAT.md", docDir + "apps/"},
 	{"docs/deploy/*.*", "share/dcann/"}, {"docs/deploy/*/*.*", "share/dcann/"},
 	{"scripts/release/examples/*", "share/dcann/examples/"},
 }

@@ -11,11 +11,11 @@ import (
 
 const (
 	pageLock  = "scripts/noble/package-lock.json"
-	swaggerUI = "internal/core/explorer/apireference/swagger-ui"
+	swaggerUI = "node/explorer/apireference/swagger-ui"
 )
 
 // bundleDirs are where scripts/noble/bundle.sh writes the bundles, and the licence of each package.
-var bundleDirs = []string{"internal/apps/webwallet/page/lib", "registry/client/js/lib"}
+var bundleDirs = []string{"apps/webwallet/page/lib", "registry/client/js/lib"}
 
 // pageComponents returns the npm packages that the program embeds in the browser wallet's page and the JavaScript client.
 func (r *release) pageComponents() ([]component, error) {

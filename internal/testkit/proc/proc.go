@@ -1,4 +1,4 @@
-// Package proc runs the child processes of tests and of the programs in internal/e2e and scripts/.
+// Package proc runs the child processes of tests and of the programs in scripts/e2e and scripts/.
 //
 // On Unix, a child and everything that it starts end with the caller, also after a timeout, a panic or SIGKILL.
 // Only a descendant that leaves its process group escapes. Tests call Start, Run and Output. Programs without a

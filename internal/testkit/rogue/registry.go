@@ -1,5 +1,5 @@
 // Package rogue is a registry whose operator cheats. It holds the checkpoint key, and writes into its log and
-// its map whatever it is told to. No node can be made to do that. The drills of internal/e2e/lies use it, and so
+// its map whatever it is told to. No node can be made to do that. The drills of scripts/e2e/lies use it, and so
 // do the tests of resolver, witness and auditor. It panics on errors that only a wrong drill can cause.
 package rogue
 

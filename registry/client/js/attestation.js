@@ -1,5 +1,5 @@
 // In an attestation, an attestor such as a bank states that a passport belongs to its customer.
-// The format is SD-JWT VC (internal/apps/FORMAT.md, "Attestation").
+// The format is SD-JWT VC (apps/FORMAT.md, "Attestation").
 import { fromBase64, sha256, toBase64, utf8 } from './bytes.js'
 import { checkClaim, kindOf, levels, linkKinds } from './claims.js'
 import {

@@ -1,5 +1,5 @@
 // The OAuth login (authorization code with PKCE) by which a holder gets an attestation from an attestor such as a
-// bank (internal/apps/FORMAT.md, "The attestor's routes").
+// bank (apps/FORMAT.md, "The attestor's routes").
 import { readAttestation } from './attestation.js'
 import { sha256, toBase64, utf8 } from './bytes.js'
 import { linkKinds, vctOf } from './claims.js'

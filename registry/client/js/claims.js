@@ -1,4 +1,4 @@
-// The kinds of identity links, their claims, and how a company asks for them (internal/apps/FORMAT.md, "Identity
+// The kinds of identity links, their claims, and how a company asks for them (apps/FORMAT.md, "Identity
 // links").
 //
 // An identity link is an attestor's signed statement about the holder, such as a bank's about her name and IBAN.

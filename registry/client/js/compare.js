@@ -1,4 +1,4 @@
-// Lets a holder compare a figure, such as a salary, with peers (internal/apps/FORMAT.md, "Comparison"). A coalition
+// Lets a holder compare a figure, such as a salary, with peers (apps/FORMAT.md, "Comparison"). A coalition
 // publishes questions, each member answers with ranges, and the coalition publishes a table of counts with added noise.
 import { sha256, toBase64 } from './bytes.js'
 import {

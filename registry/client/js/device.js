@@ -1,4 +1,4 @@
-// The keys of a device that has a passkey (internal/apps/FORMAT.md, "Keys from a passkey").
+// The keys of a device that has a passkey (apps/FORMAT.md, "Keys from a passkey").
 import { concat, fromBase32, sha256, toBase32, utf8 } from './bytes.js'
 import { pairOf, pkcs8 } from './seed.js'
 

@@ -1,5 +1,5 @@
 // Validation that requests, grants and receipts share: the error type, checks of single values, and strict parsing of
-// a JWS (internal/apps/FORMAT.md, "Grants").
+// a JWS (apps/FORMAT.md, "Grants").
 import { fromBase64, nameOf, toBase64, utf8 } from './bytes.js'
 import { lowS, verify } from './keys.js'
 

@@ -1,4 +1,4 @@
-// Signs, reads and verifies grants: a holder's signed permission for a company to use data (internal/apps/FORMAT.md,
+// Signs, reads and verifies grants: a holder's signed permission for a company to use data (apps/FORMAT.md,
 // "Grant").
 import { readAttestation } from './attestation.js'
 import {

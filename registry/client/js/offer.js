@@ -1,4 +1,4 @@
-// An offer: a request that anybody may accept (internal/apps/FORMAT.md, "Offers").
+// An offer: a request that anybody may accept (apps/FORMAT.md, "Offers").
 import {
   checkHeader,
   day,

@@ -1,4 +1,4 @@
-// Validates a permission, which a request asks for and a grant gives (internal/apps/FORMAT.md, "The permission").
+// Validates a permission, which a request asks for and a grant gives (apps/FORMAT.md, "The permission").
 import { day, ensure, ensureKnownMembers, isDigest, isLabel, isUniqueList, matches, quote, Refusal } from './form.js'
 
 /**

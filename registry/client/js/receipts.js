@@ -1,5 +1,5 @@
 // A provider signs a receipt for each event of a grant, and each names the one before it
-// (internal/apps/FORMAT.md, "Receipt" and "Which keys count").
+// (apps/FORMAT.md, "Receipt" and "Which keys count").
 import {
   day,
   ensure,

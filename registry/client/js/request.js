@@ -1,4 +1,4 @@
-// A company's request for a grant or a sign-in, and the wallet's answer (internal/apps/FORMAT.md, "Request").
+// A company's request for a grant or a sign-in, and the wallet's answer (apps/FORMAT.md, "Request").
 // Third-party libraries make requests, so they are read leniently.
 import { fitsAsk, showClaims } from './attestation.js'
 import { utf8 } from './bytes.js'

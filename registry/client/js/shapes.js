@@ -1,4 +1,4 @@
-// Shapes are the standard kinds of record, such as a purchase. See internal/apps/FORMAT.md, "Shapes".
+// Shapes are the standard kinds of record, such as a purchase. See apps/FORMAT.md, "Shapes".
 // The JSON Schemas in registry/shape have the same rules.
 import { utf8 } from './bytes.js'
 import { isObject, matches } from './form.js'
@@ -173,7 +173,7 @@ export function monthOf(shape, record) {
 
 /**
  * The name of a file of records. Without a month it is SHAPE/current.ndjson. It throws a RangeError for other parts
- * than internal/apps/FORMAT.md allows.
+ * than apps/FORMAT.md allows.
  * @param {string} shape
  * @param {string} [month]
  * @param {string} [source]

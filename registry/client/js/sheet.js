@@ -1,5 +1,5 @@
 // Writes and reads the recovery sheet: a passport's identifier, and its recovery key as 24 words
-// (internal/apps/FORMAT.md, "The recovery sheet"). The caller passes the English word list of BIP-39.
+// (apps/FORMAT.md, "The recovery sheet"). The caller passes the English word list of BIP-39.
 import { sha256, toBytes, toNumber } from './bytes.js'
 import { isIdentifier } from './device.js'
 import { fromCryptoKeys } from './keys.js'

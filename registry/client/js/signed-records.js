@@ -1,4 +1,4 @@
-// Verifies a company's signature in the last line of a file of records (internal/apps/FORMAT.md, "Signed records").
+// Verifies a company's signature in the last line of a file of records (apps/FORMAT.md, "Signed records").
 //
 // A shape is a standard kind of record, such as a purchase. A company's epoch changes with its legal identity.
 import { sha256, toBase64 } from './bytes.js'

@@ -1,4 +1,4 @@
-// A holder's sign-in at a company, and whether an earlier grant covers its request (internal/apps/FORMAT.md,
+// A holder's sign-in at a company, and whether an earlier grant covers its request (apps/FORMAT.md,
 // "Sign-in").
 import { fitsAsk } from './attestation.js'
 import { ensure, ensureKnownMembers, isID, isLifetime, isName, isNonce, quote, readStrictly } from './form.js'

@@ -3,9 +3,9 @@ package rollback
 import (
 	"cmp"
 
-	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/repair"
 )
 
 // Kind says what a subject is.

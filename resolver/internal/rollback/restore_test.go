@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/repair"
 )
 
 func count(entries, epoch, iat uint64) Count {

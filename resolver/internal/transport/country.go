@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // Country is the transport state of one registry. It is safe for concurrent use.

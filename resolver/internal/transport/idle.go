@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only

@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // The bounds on how long a request may make no progress before it counts as stalled.

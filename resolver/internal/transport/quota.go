@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
@@ -135,7 +135,7 @@ func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 
 	// Sleep in short steps, so that the fetch releases its slot soon after its callers give up.
 	for ; wait > 0; wait -= checkEvery {
-		if flight.Abandoned(ctx) || !sleep.For(ctx, min(wait, checkEvery)) {
+		if flight.Abandoned(ctx) || !timeutil.Sleep(ctx, min(wait, checkEvery)) {
 			return false
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // Outcome is the caller's classification of an attempt at one node.

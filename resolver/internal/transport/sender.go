@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // checkEvery is the polling interval for slow or waiting requests.

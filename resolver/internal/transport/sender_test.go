@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // reply is what a scripted node does with one request.
@@ -34,7 +34,7 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 	n := int(s.sent.Add(1))
 	next := s.replies[min(n, len(s.replies))-1]
 	body, _ := io.ReadAll(cmp.Or(r.Body, io.ReadCloser(http.NoBody)))
-	if !sleep.For(r.Context(), next.after) {
+	if !timeutil.Sleep(r.Context(), next.after) {
 		return nil, r.Context().Err()
 	}
 
@@ -236,7 +236,7 @@ func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 			if node == 1 {
 				return Succeeded
 			}
-			sleep.For(ctx, time.Hour)
+			timeutil.Sleep(ctx, time.Hour)
 			return Failed
 		})
 		if took := time.Since(began); winner != 1 || took != hangsAfter {

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
 // firstAudits times dcann audit --once with an empty directory, from its start to its end. Its reference has no distance.

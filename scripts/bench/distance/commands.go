@@ -5,9 +5,9 @@ package main
 import (
 	"fmt"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
 const dataClass = "PurchasesAndSpendingHabit"

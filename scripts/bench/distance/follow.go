@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
 const (

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
 // uncachedLookups compares a resolver's lookups with those that go straight to the node, from the same site.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"log"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
 // lossyLines measures lookups and batches over bad lines, with each kind of congestion control. Each has a new resolver.

@@ -22,8 +22,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
-	"github.com/dcann/dcann/internal/e2e/released"
+	"github.com/dcann/dcann/scripts/e2e/distance"
+	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
 // settings are the flags.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dcann/dcann/internal/e2e/distance"
+	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
 // processorSeconds returns what these servers have used since they started. The ticks in /proc would be too coarse.

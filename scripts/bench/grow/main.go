@@ -25,8 +25,8 @@ import (
 
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 

@@ -3,7 +3,7 @@ package cli
 import (
 	"context"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // Prompt asks the user of one command for confirmation. It is not safe for concurrent use.

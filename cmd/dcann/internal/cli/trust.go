@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // ErrNoTrust says that a command has no trust file.

@@ -17,11 +17,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/apps/coalition"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
-	"github.com/dcann/dcann/internal/apps/coalition"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
 // TestConnectorMovesToPostgres restores the backup of one connector into a database, and runs two connectors on that.

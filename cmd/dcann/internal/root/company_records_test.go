@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // A company appends and reads records of the shape (record format) "purchase", within the months that its grant covers.

@@ -12,16 +12,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/connector"
-	"github.com/dcann/dcann/internal/apps/connector/customers"
-	"github.com/dcann/dcann/internal/apps/connector/login"
-	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 const exportSecret = "the-secret-of-the-shop-application"

@@ -15,7 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/apps/storage/dir"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -23,9 +26,6 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
 // purchases is the data class of most strands in these tests.

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // memoryNetwork replaces sockets for the tests in virtual time, where real I/O would stop the clock. All tests share it,

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/node"

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder/sheet"
+	"github.com/dcann/dcann/apps/holder/sheet"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

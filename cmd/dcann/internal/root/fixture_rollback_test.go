@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // withSnapshots restarts a gate on an empty database. snapshot copies the database, and restore rolls the gate back to

@@ -20,8 +20,8 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"golang.org/x/oauth2"
 
-	"github.com/dcann/dcann/internal/apps/connector/webhooks"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/connector/webhooks"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"

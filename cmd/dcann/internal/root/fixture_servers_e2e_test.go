@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/jsonlog"
 	"github.com/dcann/dcann/internal/testkit/pemtest"

@@ -11,10 +11,10 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 // twoDevices is a holder with a laptop and a phone, two vaults, and one grant at the first.

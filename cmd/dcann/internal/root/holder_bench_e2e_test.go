@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/core/walletdir"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
@@ -21,6 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
 )
 
 // holderBench is a registry with a shop and a gate. The gate and the commands run in processes of their own.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder"
-	"github.com/dcann/dcann/internal/apps/protocols/attest"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/attestor/attest"
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 

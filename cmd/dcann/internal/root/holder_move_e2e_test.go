@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder"
-	"github.com/dcann/dcann/internal/core/walletdir"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 // Tests of strand move and vault undelete. A move copies the files of a strand to a place (a folder) at the new vault,

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder/sheet"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/holder/sheet"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 // Tests of listing and revoking grants.

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.

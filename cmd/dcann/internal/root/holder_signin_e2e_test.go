@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // Tests of grants whose fate the wallet does not know, because a request was delayed or a vault was restored.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // The export has the real work factor of scrypt, which takes seconds.

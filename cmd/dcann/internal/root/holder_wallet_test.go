@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/holder/sheet"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/holder/sheet"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"

@@ -15,10 +15,10 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
-	serverprocess "github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	serverprocess "github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/service"
 )
 
 // A test file is named for its audience, and what several files share is in a fixture file (see cmd/README.md). Most tests run

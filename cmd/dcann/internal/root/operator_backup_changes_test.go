@@ -13,8 +13,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
 // Each kept backup, with the changes after it, must restore to the same state. The test makes three rounds of an encrypted

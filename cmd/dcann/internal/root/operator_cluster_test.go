@@ -15,8 +15,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"

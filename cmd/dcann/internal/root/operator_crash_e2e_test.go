@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node under many writers, several times on the same data. After

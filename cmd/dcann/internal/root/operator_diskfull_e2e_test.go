@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 

@@ -3,7 +3,7 @@ package root
 import (
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // A company with a new name or LEI may have been sold. No command may let it keep its grants, or end them, unasked.

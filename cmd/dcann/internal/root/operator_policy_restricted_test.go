@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 func TestPolicyNextNamesRestrictedKeys(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // An applicant renames itself after the queue was exported. However the list was edited, its head cell must protect the reviewer.

@@ -13,7 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // expectRestoreOf checks that a restore, which chooses among all backups, gives the state at the end of a change file.

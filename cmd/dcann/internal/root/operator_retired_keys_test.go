@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"

@@ -10,9 +10,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // TestEncryptedBackupsOfEachServer takes three encrypted backups of each server with --keep 2, and restores the last.

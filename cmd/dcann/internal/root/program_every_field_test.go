@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
-	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
@@ -22,6 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -106,7 +106,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 
 	// A node renders the keys of its rows, and a resolver those of the signed record.
 	if stored, signed := f.document(f.node, id), f.document(f.resolverServer, id); !reflect.DeepEqual(stored, signed) {
-		t.Errorf("keyRow in registry/state: the node's DID document is %v: expected %v", stored, signed)
+		t.Errorf("keyRow in node/state: the node's DID document is %v: expected %v", stored, signed)
 	}
 
 	record.expectNoticed(t, "inventory.effects", func(r registry.Record) bool {
@@ -140,7 +140,7 @@ func (f *fieldTest) checkStrandCopies(id registry.ID, d registry.Disclosure) {
 	f.check(err)
 	expectFields(t, "registry.usualDisclosure", parsed.Strand, d.Strand)
 
-	expectFields(t, "strandValue in registry/state, or api.appendStrand", f.record(f.node, id).Strands[0], d.Strand)
+	expectFields(t, "strandValue in node/state, or api.appendStrand", f.record(f.node, id).Strands[0], d.Strand)
 	expectFields(t, "resolver.resultOf", f.resolve(id).Strands[0], d.Strand)
 	expectFields(t, "api.viewOf, or api.appendStrand", f.record(f.resolverServer, id).Strands[0], d.Strand)
 
@@ -161,7 +161,7 @@ func (f *fieldTest) checkStrandCopies(id registry.ID, d registry.Disclosure) {
 func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[registry.Strand]) {
 	t := f.t
 	inv := f.inventory(id)
-	preview := func(s registry.Strand) inventory.Effects {
+	preview := func(s registry.Strand) walletdir.Effects {
 		d := f.disclose(s)
 		next := wallet.Update(inv.History)
 		next.Record.Strands = []registry.Digest{d.Digest}
@@ -267,10 +267,10 @@ func (f *fieldTest) publish(r registry.Record, strands ...registry.Disclosure) r
 	return created.ID
 }
 
-func (f *fieldTest) inventory(id registry.ID) *inventory.Inventory {
+func (f *fieldTest) inventory(id registry.ID) *walletdir.Inventory {
 	history, _, err := f.node.Replay(f.t.Context(), id)
 	f.check(err)
-	inv, err := inventory.New(history, "")
+	inv, err := walletdir.NewInventory(history, "")
 	f.check(err)
 	return inv
 }

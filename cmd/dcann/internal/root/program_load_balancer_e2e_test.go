@@ -18,12 +18,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/internal/apps/webwallet"
-	"github.com/dcann/dcann/internal/core/explorer"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/apps/webwallet"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/node/explorer"
 )
 
 // TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on: each answer at each address

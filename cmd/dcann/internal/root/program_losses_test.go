@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // Each command that signs a loss asks at a terminal, and needs --yes elsewhere. Without either, it signs nothing.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/internal/program"
-	processflags "github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	processflags "github.com/dcann/dcann/cmd/dcann/internal/server/process"
 )
 
 // Every path setting of every server rejects an unexpanded ~ or $. Otherwise "data: ~/registry" would create a

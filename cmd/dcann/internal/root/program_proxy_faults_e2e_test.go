@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/apps/storage/storagetest"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -160,7 +160,7 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	})
 }
 
-// internal/e2e/released also runs this test, with a gate of a release that does not send vault.HeaderGate.
+// scripts/e2e/released also runs this test, with a gate of a release that does not send vault.HeaderGate.
 func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	t.Parallel()
 	f := newProxyFixture(t, nginxFrontend(t))

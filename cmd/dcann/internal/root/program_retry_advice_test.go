@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"

@@ -20,11 +20,11 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )

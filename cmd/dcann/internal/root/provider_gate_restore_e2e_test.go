@@ -13,9 +13,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/registry/grant"
 )
 

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // gatelessVault is a provider that accepts strands by hand. It has not got its customers' wallet directories.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // Coordinator transfers leadership from this node to the healthiest other voter. It is safe for concurrent use.
@@ -63,12 +63,12 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 		}
 
 		if !choice.worthWaiting || time.Since(started) > c.CatchUpTimeout {
-			return "", calls.Unavailable("%s, so %s leads on: see dcann cluster status --config FILE, and try again",
+			return "", peerrpc.Unavailable("%s, so %s leads on: see dcann cluster status --config FILE, and try again",
 				choice.reason, c.Name)
 		}
 		time.Sleep(2 * lifecycle.LeaderPollInterval)
 	}
-	return "", calls.ErrNoLeader
+	return "", peerrpc.ErrNoLeader
 }
 
 // TransferTo has Raft transfer leadership to the named voter, without checking its health. The target is always named,
@@ -86,7 +86,7 @@ func (c *Coordinator) TransferTo(name string) error {
 
 	if err != nil {
 		c.Transfers.Suspect() // the transfer may still be in progress
-		return calls.Unavailable("leadership was not handed over: %v; node %s leads on", err, c.Name)
+		return peerrpc.Unavailable("leadership was not handed over: %v; node %s leads on", err, c.Name)
 	}
 	return nil
 }

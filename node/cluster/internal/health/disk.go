@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/vfsutil"
 )
 
 // Disk measures and probes the file system of a directory. It must be safe for concurrent use.
@@ -23,7 +23,7 @@ const ProbeFile = "alive"
 type LocalDisk struct{}
 
 // Free implements Disk.
-func (LocalDisk) Free(dir string) (uint64, error) { return files.Free(dir) }
+func (LocalDisk) Free(dir string) (uint64, error) { return vfsutil.Free(dir) }
 
 // Probe implements Disk.
 func (LocalDisk) Probe(dir string) error {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // DiskFullRetryAfter is the Retry-After for a client whose write is refused for lack of space. It is long, because an

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // Storage is the storage check. It finds out whether this node can append and apply Raft entries, and fast enough. It watches

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/peertext"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/internal/peertext"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -19,14 +19,14 @@ var (
 	ErrClosing = &registry.Error{
 		Kind:       registry.Unavailable,
 		Detail:     peertext.ShuttingDown,
-		RetryAfter: calls.RetryAfter,
+		RetryAfter: peerrpc.RetryAfter,
 	}
 
 	// ErrStopped is returned after the node has failed.
 	ErrStopped = &registry.Error{
 		Kind:       registry.Unavailable,
 		Detail:     "the node has stopped after a fault of its own: outcome unknown, safe to retry elsewhere",
-		RetryAfter: 10 * calls.RetryAfter,
+		RetryAfter: 10 * peerrpc.RetryAfter,
 	}
 )
 

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// CheckRequest is the request of calls.MethodCheck.
+// CheckRequest is the request of peerrpc.MethodCheck.
 type CheckRequest struct {
 	Full bool `cbor:"1,keyasint"` // each member also reads its whole state and Raft log from disk, to find damage
 }
@@ -36,20 +36,20 @@ func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, erro
 	return result, err
 }
 
-// sendCheck sends the request to the leader, which may be this node. calls.ErrNoLeader means that nothing was done.
+// sendCheck sends the request to the leader, which may be this node. peerrpc.ErrNoLeader means that nothing was done.
 func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	leader := c.Raft.LeaderName()
 	if c.Leader.Leading() != nil || c.Others.Alone() || leader == c.Name {
 		return c.HandleCheck(ctx, request)
 	}
 	if leader == "" {
-		return wire.CheckReport{}, c.Leader.Explain(calls.ErrNoLeader)
+		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
 
 	var result wire.CheckReport
-	err := c.Others.Call(ctx, leader, calls.MethodCheck, request, &result)
-	if errors.Is(err, calls.ErrNotSent) {
-		return result, calls.ErrNoLeader
+	err := c.Others.Call(ctx, leader, peerrpc.MethodCheck, request, &result)
+	if errors.Is(err, peerrpc.ErrNotSent) {
+		return result, peerrpc.ErrNoLeader
 	}
 	return result, err
 }
@@ -58,7 +58,7 @@ func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.Ch
 // members' hashes at that entry's index.
 func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
-		return wire.CheckReport{}, c.Leader.Explain(calls.ErrNoLeader)
+		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
 	index, err := c.Leader.AppendTick(ctx)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/state"
 )
 
 // SnapshotLogFactor multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next

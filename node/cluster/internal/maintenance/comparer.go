@@ -9,14 +9,14 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// DiffersRequest tells a node that its state at Index differs from the majority's. It is the request of calls.MethodDiffers.
+// DiffersRequest tells a node that its state at Index differs from the majority's. It is the request of peerrpc.MethodDiffers.
 type DiffersRequest struct {
 	Index uint64 `cbor:"1,keyasint"`
 	Hash  string `cbor:"2,keyasint"` // of the majority's state
@@ -123,7 +123,7 @@ func (c *Comparer) stopMember(ctx context.Context, name string, request DiffersR
 		c.HandleDiffers(name, request)
 		return
 	}
-	_ = c.Others.Call(ctx, name, calls.MethodDiffers, request, &calls.None{})
+	_ = c.Others.Call(ctx, name, peerrpc.MethodDiffers, request, &peerrpc.None{})
 }
 
 // HandleDiffers stops this node and keeps it from restarting on this state. It does so only if the request comes from its leader,

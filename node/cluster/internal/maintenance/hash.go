@@ -1,6 +1,6 @@
 package maintenance
 
-// This file has both sides of calls.MethodHash, with which the leader collects the members' state hashes.
+// This file has both sides of peerrpc.MethodHash, with which the leader collects the members' state hashes.
 
 import (
 	"context"
@@ -11,10 +11,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -51,7 +51,7 @@ func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest
 	if name == c.Name {
 		reply, err = c.Hasher.HandleHash(ctx, request)
 	} else {
-		err = c.Others.Call(ctx, name, calls.MethodHash, request, &reply)
+		err = c.Others.Call(ctx, name, peerrpc.MethodHash, request, &reply)
 	}
 
 	if err != nil {
@@ -82,7 +82,7 @@ func (h *Hasher) HandleHash(ctx context.Context, request HashRequest) (HashReply
 
 	hash, known := h.hashAt(request.Index)
 	if !known {
-		return HashReply{}, calls.Unavailable("node %s no longer knows the hash of its state at index %d: try again",
+		return HashReply{}, peerrpc.Unavailable("node %s no longer knows the hash of its state at index %d: try again",
 			h.Name, request.Index)
 	}
 	reply := HashReply{Hash: hash}
@@ -113,7 +113,7 @@ func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
 // member can ask for it, so only one scan runs at a time.
 func (h *Hasher) verifyState(ctx context.Context) error {
 	if !h.Scanning.LockContext(ctx) {
-		return calls.Unavailable("another check was reading the state of node %s for as long as there was time: try again", h.Name)
+		return peerrpc.Unavailable("another check was reading the state of node %s for as long as there was time: try again", h.Name)
 	}
 	defer h.Scanning.Unlock()
 	return h.StateDir.VerifyCopy(ctx, h.State)

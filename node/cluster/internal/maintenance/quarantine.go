@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 )
 
 // Quarantine takes a node out of service when its state cannot be trusted. It is safe for concurrent use.
@@ -31,7 +31,7 @@ func (q *Quarantine) Fail(reason error) {
 // that need the damaged file, and serves all others.
 func (q *Quarantine) FailIfDamaged() bool {
 	damage := q.State.Damage()
-	if damage == nil || begin.SoleVoter(q.Raft.Members(), q.Name) {
+	if damage == nil || startup.SoleVoter(q.Raft.Members(), q.Name) {
 		return false
 	}
 	q.Fail(fmt.Errorf("%w: %s", damage, boltlog.ResetAdvice))

@@ -14,11 +14,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 )
 
 // Scrubber removes erased data from the files by a deadline, in bounded steps. It is safe for concurrent use.
@@ -132,7 +132,7 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return calls.Unavailable("erased data has left the Raft log and the tables, but is still in these snapshots: %s: "+
+	return peerrpc.Unavailable("erased data has left the Raft log and the tables, but is still in these snapshots: %s: "+
 		"wait for their end, or stop what reads them", strings.Join(names, ", "))
 }
 

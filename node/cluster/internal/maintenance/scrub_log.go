@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // logCleanIndex returns the index up to which no entry is left in the log's file.
@@ -142,7 +142,7 @@ func (s *Scrubber) ensureEntryAfterErasure(ctx context.Context) (uint64, error) 
 		}
 
 		if s.Leader.Leading() == nil {
-			return 0, calls.ErrNoLeader
+			return 0, peerrpc.ErrNoLeader
 		}
 		if _, err := s.Leader.AppendTick(ctx); err != nil {
 			return 0, err

@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/raftlog"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 )
 
 // ProgressInterval is how often Alive checks whether a busy loop has made progress.
@@ -37,8 +37,8 @@ func (w *Watchdog) Run() {
 	w.Life.Repeat(detector.interval(), func() {
 		stalled := w.Log.Stalled()
 		hangs := detector.hangs(time.Now(), stalled)
-		if hangs && !begin.SoleVoter(w.Raft.Members(), w.Name) {
-			w.Life.Fail(calls.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
+		if hangs && !startup.SoleVoter(w.Raft.Members(), w.Name) {
+			w.Life.Fail(peerrpc.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
 				stalled.Round(time.Millisecond), w.StallTimeout))
 		}
 	})

@@ -9,11 +9,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,25 +22,25 @@ import (
 //
 // Admit first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
 // acknowledged before it lost them. The autopilot promotes it again when it has caught up.
-func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin.AdmitReply, error) {
+func (c *Changer) Admit(ctx context.Context, name string, process uint64) (startup.AdmitReply, error) {
 	term := c.Leader.Leading()
 	if term == nil {
-		return begin.AdmitReply{}, calls.ErrNoLeader
+		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
-	if !begin.IsMember(c.Raft.Members(), name) { // before the lock, so that a removed node cannot hold up changes
-		return begin.AdmitReply{}, notMemberError(name)
+	if !startup.IsMember(c.Raft.Members(), name) { // before the lock, so that a removed node cannot hold up changes
+		return startup.AdmitReply{}, notMemberError(name)
 	}
 	if err := c.lock(ctx); err != nil {
-		return begin.AdmitReply{}, err
+		return startup.AdmitReply{}, err
 	}
 	defer c.Changing.Unlock()
 
 	// Confirm leadership only now, because the wait for the lock may have been long.
 	if err := c.Reads.ReadAsLeader(ctx); err != nil {
-		return begin.AdmitReply{}, err
+		return startup.AdmitReply{}, err
 	}
 	if err := c.checkNotRunning(ctx, name, process); err != nil {
-		return begin.AdmitReply{}, err
+		return startup.AdmitReply{}, err
 	}
 
 	// Drop the member's status reports from before the data loss. They show it as caught up, so the autopilot would promote it
@@ -49,7 +49,7 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 	defer c.Reports.Forget(name)
 
 	if err := c.demote(ctx, name); err != nil {
-		return begin.AdmitReply{}, err
+		return startup.AdmitReply{}, err
 	}
 	return c.admitReply(term, name)
 }
@@ -57,11 +57,11 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 // checkNotRunning refuses the admission if another process with data answers at the member's address. That happens when a
 // node's certificate was copied, and both the original and the copy run.
 func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*begin.Poll)
+	ctx, cancel := context.WithTimeout(ctx, 10*startup.Poll)
 	defer cancel()
 
-	var hello begin.HelloReply
-	err := c.Others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
+	var hello startup.HelloReply
+	err := c.Others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
 	if err != nil || !hello.Begun || hello.Process == process { // Begun: the node has data
 		return nil // the node is down, has no data, or is the process that asks
 	}
@@ -74,11 +74,11 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 // demote returns nil once the committed configuration has the member as a nonvoter.
 func (c *Changer) demote(ctx context.Context, name string) error {
 	members := c.Raft.Members()
-	if !begin.IsMember(members, name) {
+	if !startup.IsMember(members, name) {
 		return notMemberError(name)
 	}
 
-	if slices.Contains(begin.VotersAmong(members), name) {
+	if slices.Contains(startup.VotersAmong(members), name) {
 		what := fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name)
 		c.Event(event.MemberLostData, what, "member", name)
 		future := c.Raft.DemoteVoter(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)
@@ -87,7 +87,7 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 
 	// The latest configuration has the member as a nonvoter already, but that configuration may not be committed yet.
 	if !c.Data.IsNonvoter(name) {
-		return calls.Unavailable("that node %s does not vote is not certain yet: a majority must know of it", name)
+		return peerrpc.Unavailable("that node %s does not vote is not certain yet: a majority must know of it", name)
 	}
 	return nil
 }
@@ -102,21 +102,21 @@ func notMemberError(name string) error {
 // The reply tells the member in which term to start, and the member ignores leaders of earlier terms. So admitReply fails if the
 // term in which the admission began is over, even if this node leads again. Other nodes may have led in between, and a member
 // that started in the old term would accept their delayed messages.
-func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (begin.AdmitReply, error) {
+func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (startup.AdmitReply, error) {
 	if c.Leader.Leading() != term {
-		return begin.AdmitReply{}, calls.ErrNoLeader
+		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
 
 	// After a disaster recovery, nodes of the old cluster may still run. Tell the member which ones have not rejoined, so that
 	// it ignores their Raft messages.
 	recovery, err := c.Data.RecoveryRecord()
 	if err != nil {
-		return begin.AdmitReply{}, err
+		return startup.AdmitReply{}, err
 	}
 	if recovery != nil {
 		members := c.Raft.Members()
-		rejoined := func(other string) bool { return other == name || begin.IsMember(members, other) }
+		rejoined := func(other string) bool { return other == name || startup.IsMember(members, other) }
 		recovery.FormerMembers = slices.DeleteFunc(recovery.FormerMembers, rejoined)
 	}
-	return begin.AdmitReply{Term: term.Term, Recovered: recovery}, nil
+	return startup.AdmitReply{Term: term.Term, Recovered: recovery}, nil
 }

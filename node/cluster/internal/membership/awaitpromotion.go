@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -50,11 +50,11 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 	var lastBlocker wire.Sickness
 	for ctx.Err() == nil {
 		members := c.Data.Members() // committed, unlike Raft.Members
-		if slices.Contains(begin.VotersAmong(members), name) {
+		if slices.Contains(startup.VotersAmong(members), name) {
 			return nil
 		}
 
-		isMember := begin.IsMember(members, name)
+		isMember := startup.IsMember(members, name)
 		if wasMember && !isMember {
 			return registry.Errorf(registry.Conflict, "the join did not finish: "+
 				"node %s was removed from the cluster before it had caught up", name)
@@ -85,13 +85,13 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 	}
 
 	if cause := context.Cause(ctx); silence.Is(cause) {
-		return calls.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again",
+		return peerrpc.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again",
 			name, cause)
 	}
 	if lastBlocker.Reason != "" {
 		return blockedError(registry.Unavailable, name, lastBlocker)
 	}
-	return calls.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; "+
+	return peerrpc.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; "+
 		"see dcann cluster status --config FILE", name)
 }
 

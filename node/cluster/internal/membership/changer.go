@@ -8,11 +8,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -27,7 +27,7 @@ const (
 // anyConfigIndex, as the prevIndex of a Raft configuration change, makes the change whatever the current configuration is.
 const anyConfigIndex = 0
 
-// Request asks the leader for one change. It is the request of calls.MethodMembership.
+// Request asks the leader for one change. It is the request of peerrpc.MethodMembership.
 type Request struct {
 	Change  string `cbor:"1,keyasint"`
 	Name    string `cbor:"2,keyasint"`
@@ -88,7 +88,7 @@ func (c *Changer) send(ctx context.Context, request Request) error {
 	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendOnce(ctx, request) })
 }
 
-// SendOnce has the leader carry out the request. calls.ErrNoLeader means that nothing was done.
+// SendOnce has the leader carry out the request. peerrpc.ErrNoLeader means that nothing was done.
 func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	if c.Others.Alone() {
 		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
@@ -102,14 +102,14 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	leader := c.Raft.LeaderName()
 	switch leader {
 	case "":
-		return calls.ErrNoLeader
+		return peerrpc.ErrNoLeader
 	case c.Name:
 		return c.Handle(ctx, c.Name, request)
 	}
 
-	err := c.Others.Call(ctx, leader, calls.MethodMembership, request, nil)
-	if errors.Is(err, calls.ErrNotSent) {
-		return calls.ErrNoLeader
+	err := c.Others.Call(ctx, leader, peerrpc.MethodMembership, request, nil)
+	if errors.Is(err, peerrpc.ErrNotSent) {
+		return peerrpc.ErrNoLeader
 	}
 	return err
 }
@@ -117,7 +117,7 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 // Handle carries out a request on the leader, and logs which node it is from.
 func (c *Changer) Handle(ctx context.Context, from string, request Request) error {
 	if c.Leader.Leading() == nil {
-		return c.Leader.Explain(calls.ErrNoLeader)
+		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
 	if err := c.lock(ctx); err != nil {
 		return err
@@ -132,7 +132,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 	// Refuse a request that is older than the configuration. The error is ErrNoLeader because that makes a sender that is still
 	// waiting retry, with the current index.
 	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
-		return calls.ErrNoLeader
+		return peerrpc.ErrNoLeader
 	}
 
 	what := fmt.Sprintf("node %s asks to %s", from, request.describe())
@@ -154,7 +154,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 // lock takes Changing, unless ctx ends first.
 func (c *Changer) lock(ctx context.Context) error {
 	if !c.Changing.LockContext(ctx) {
-		return calls.Unavailable("another change of the members is under way, or the time for this one is over: " +
+		return peerrpc.Unavailable("another change of the members is under way, or the time for this one is over: " +
 			"nothing was changed, try again")
 	}
 	return nil
@@ -162,7 +162,7 @@ func (c *Changer) lock(ctx context.Context) error {
 
 func (c *Changer) handleRemove(ctx context.Context, name string) error {
 	members := c.Raft.Members()
-	if !begin.IsMember(members, name) {
+	if !startup.IsMember(members, name) {
 		return registry.Errorf(registry.NotFound, "there is no node %s in the cluster", name)
 	}
 
@@ -178,7 +178,7 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 		if err := c.Handover.TransferToBest(ctx); err != nil {
 			return err
 		}
-		return calls.ErrNoLeader
+		return peerrpc.ErrNoLeader
 	}
 
 	future := c.Raft.RemoveServer(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)
@@ -194,7 +194,7 @@ func (c *Changer) handleTransfer(ctx context.Context, name string) error {
 	if name == c.Name {
 		return nil
 	}
-	if name != "" && !slices.Contains(begin.VotersAmong(c.Raft.Members()), name) {
+	if name != "" && !slices.Contains(startup.VotersAmong(c.Raft.Members()), name) {
 		return registry.Errorf(registry.Invalid, "node %s is not a voter of this cluster: only a voter can lead", name)
 	}
 	return c.Handover.TransferOnRequest(ctx, name)
@@ -207,14 +207,14 @@ func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, ex
 	defer cancel()
 
 	results := make(chan error, len(members.Servers))
-	for _, name := range begin.VotersAmong(members) {
+	for _, name := range startup.VotersAmong(members) {
 		switch name {
 		case excluded:
 			continue
 		case c.Name:
 			results <- nil
 		default:
-			go func() { results <- c.Others.Call(ctx, name, calls.MethodConfirm, calls.None{}, nil) }()
+			go func() { results <- c.Others.Call(ctx, name, peerrpc.MethodConfirm, peerrpc.None{}, nil) }()
 		}
 		voters++
 	}
@@ -237,8 +237,8 @@ func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) erro
 	case err == nil:
 		return nil
 	case lifecycle.NotAppended(err):
-		return c.Leader.Explain(calls.ErrNoLeader)
+		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
-	return calls.Unavailable("the change of the members was not confirmed: %v; "+
+	return peerrpc.Unavailable("the change of the members was not confirmed: %v; "+
 		"see dcann cluster status --config FILE, and try again", err)
 }

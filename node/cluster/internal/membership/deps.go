@@ -9,16 +9,16 @@ import (
 	"github.com/hashicorp/raft"
 	autopilot "github.com/hashicorp/raft-autopilot"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // Settings are the node's settings that concern membership.
 type Settings struct {
-	Name            string       // of this node
-	Configured      []calls.Peer // the nodes that the settings list
+	Name            string         // of this node
+	Configured      []peerrpc.Peer // the nodes that the settings list
 	ElectionTimeout time.Duration
 	ProposeTimeout  time.Duration
 	Event           event.Reporter
@@ -49,15 +49,15 @@ type AutopilotRaft interface {
 // CommittedMembersFunc returns the latest committed configuration and its index, which raft.Raft does not expose.
 type CommittedMembersFunc func() (servers []raft.Server, index uint64)
 
-// StoredMembers is what this node has stored about the members. Its configuration is committed. begin.Data implements it.
+// StoredMembers is what this node has stored about the members. Its configuration is committed. startup.Data implements it.
 type StoredMembers interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	Members() raft.Configuration
 	IsNonvoter(name string) bool
-	RecoveryRecord() (*begin.RecoveryRecord, error)
+	RecoveryRecord() (*startup.RecoveryRecord, error)
 }
 
-// Caller calls the other nodes. begin.Others implements it.
+// Caller calls the other nodes. startup.Others implements it.
 type Caller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool
@@ -71,7 +71,7 @@ type Leader interface {
 	Leading() *lifecycle.LeaderTerm
 	// Explain replaces an unspecific error by its cause, if this node knows one.
 	Explain(err error) error
-	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
+	// RetryUntilLeader repeats try for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 }
 

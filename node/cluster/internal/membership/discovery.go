@@ -9,22 +9,22 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // maxFindLeaderBackoff is the longest pause between two rounds of FindLeader.
 const maxFindLeaderBackoff = 10 * time.Second
 
-// KnownNodes asks the nodes that this node knows, and learns of others from their answers. begin.Others implements it.
+// KnownNodes asks the nodes that this node knows, and learns of others from their answers. startup.Others implements it.
 type KnownNodes interface {
-	KnownPeers() []calls.Peer
+	KnownPeers() []peerrpc.Peer
 	// AskKnown sends a hello to all known nodes, and remembers the voters that they name.
-	AskKnown(ctx context.Context, greet begin.Greeting) []begin.Answer
+	AskKnown(ctx context.Context, greet startup.Greeting) []startup.Answer
 	// AskViews asks each peer how it sees the cluster, and whether this node is a member.
-	AskViews(ctx context.Context, peers []calls.Peer, greet begin.Greeting) []begin.View
+	AskViews(ctx context.Context, peers []peerrpc.Peer, greet startup.Greeting) []startup.View
 	// ForgetTold forgets the nodes that were learned from answers.
 	ForgetTold()
 }
@@ -40,14 +40,14 @@ type Discovery struct {
 	Others   KnownNodes
 	Reports  *report.Table
 	Self     *Self
-	Hello    begin.Greeting
+	Hello    startup.Greeting
 }
 
 // FindLeader asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
 // returns when the node closes.
 //
 // The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn
-// the leader's name from the others first. begin.Others remembers the names that it learns.
+// the leader's name from the others first. startup.Others remembers the names that it learns.
 func (d *Discovery) FindLeader() {
 	ctx := d.Life.Context()
 	pause := d.ElectionTimeout
@@ -58,7 +58,7 @@ func (d *Discovery) FindLeader() {
 			d.Others.AskKnown(ctx, d.Hello)
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
-		case begin.IsMember(d.Raft.Members(), leader):
+		case startup.IsMember(d.Raft.Members(), leader):
 			// A node that is catching up passes through old configurations, and the next one may lack the leader.
 			if d.CaughtUp() {
 				d.Others.ForgetTold()
@@ -73,7 +73,7 @@ func (d *Discovery) FindLeader() {
 //
 // It takes a majority to prove the removal. A single voter that does not know this node may have missed its join.
 func (d *Discovery) checkRemoved(ctx context.Context) {
-	voters := begin.VotersAmong(d.Raft.Members())
+	voters := startup.VotersAmong(d.Raft.Members())
 
 	var sayRemoved, sayMember int
 	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
@@ -112,7 +112,7 @@ func (d *Discovery) Announce() {
 			}
 			hellos.Go(func() {
 				defer inFlight.Delete(name)
-				d.Hello(d.Life.Context(), calls.Peer{Name: name})
+				d.Hello(d.Life.Context(), peerrpc.Peer{Name: name})
 			})
 		}
 	})

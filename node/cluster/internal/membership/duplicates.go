@@ -5,15 +5,15 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
-// Greeter sends and answers hellos, the calls outside Raft with which nodes describe themselves. begin.Others implements it.
+// Greeter sends and answers hellos, the calls outside Raft with which nodes describe themselves. startup.Others implements it.
 type Greeter interface {
-	Hello(ctx context.Context, peer calls.Peer, begun bool) begin.Answer
-	Introduce(from string) (begin.HelloReply, error)
+	Hello(ctx context.Context, peer peerrpc.Peer, begun bool) startup.Answer
+	Introduce(from string) (startup.HelloReply, error)
 	Believes(name string) bool
 }
 
@@ -21,7 +21,7 @@ type Greeter interface {
 // vote twice, and each would lack entries that the other has acknowledged.
 //
 // Every process sends a process ID, which is its start time. The process that answers at the node's address is the original.
-// Any other gets calls.ErrTwin, and stops. Duplicates is safe for concurrent use.
+// Any other gets peerrpc.ErrTwin, and stops. Duplicates is safe for concurrent use.
 type Duplicates struct {
 	Life      *lifecycle.Lifetime
 	HasBegun  func() (bool, error) // reports whether this node's cluster has ever run
@@ -64,7 +64,7 @@ func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
 
 // findOriginal asks which process answers at the node's address. If that is not caller, it marks caller as a duplicate.
 func (d *Duplicates) findOriginal(name string, caller uint64) {
-	answer := d.Hello(d.Life.Context(), calls.Peer{Name: name})
+	answer := d.Hello(d.Life.Context(), peerrpc.Peer{Name: name})
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -83,16 +83,16 @@ func (d *Duplicates) findOriginal(name string, caller uint64) {
 
 // FailIfDuplicate fails this node if err, the reply of another node, says that this process is a duplicate.
 func (d *Duplicates) FailIfDuplicate(err error) {
-	if errors.Is(err, calls.ErrTwin) {
+	if errors.Is(err, peerrpc.ErrTwin) {
 		d.Life.Fail(d.CopyError())
 	}
 }
 
-// Hello sends a hello to another node, and fails this node if the reply calls it a duplicate. It is a begin.Greeting.
-func (d *Duplicates) Hello(ctx context.Context, peer calls.Peer) begin.Answer {
+// Hello sends a hello to another node, and fails this node if the reply calls it a duplicate. It is a startup.Greeting.
+func (d *Duplicates) Hello(ctx context.Context, peer peerrpc.Peer) startup.Answer {
 	begun, err := d.HasBegun()
 	if err != nil {
-		return begin.Answer{Peer: peer, Err: err}
+		return startup.Answer{Peer: peer, Err: err}
 	}
 
 	answer := d.Others.Hello(ctx, peer, begun)
@@ -103,9 +103,9 @@ func (d *Duplicates) Hello(ctx context.Context, peer calls.Peer) begin.Answer {
 }
 
 // HandleHello answers the hello of another node, unless it comes from a duplicate.
-func (d *Duplicates) HandleHello(from string, request begin.HelloRequest) (begin.HelloReply, error) {
+func (d *Duplicates) HandleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	if d.IsDuplicate(from, request.Process) {
-		return begin.HelloReply{}, calls.ErrTwin
+		return startup.HelloReply{}, peerrpc.ErrTwin
 	}
 	return d.Others.Introduce(from)
 }

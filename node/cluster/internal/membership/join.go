@@ -9,14 +9,14 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
 // Join adds a node as a nonvoter, or changes a member's address. Join then waits until the autopilot has promoted the node to
 // voter, unless it is a replica, which only serves reads and never votes.
-func (c *Changer) Join(ctx context.Context, peer calls.Peer, replica bool) error {
+func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) error {
 	if err := peer.Validate(); err != nil {
 		return registry.Errorf(registry.Invalid, "%s", err.Error())
 	}
@@ -45,7 +45,7 @@ func (c *Changer) Join(ctx context.Context, peer calls.Peer, replica bool) error
 // checkConfiguredAddress refuses an address that differs from the one in this node's settings. The settings take precedence over
 // the Raft configuration, so the new address would have no effect.
 func (c *Changer) checkConfiguredAddress(name, address string) error {
-	i := slices.IndexFunc(c.Configured, func(p calls.Peer) bool { return p.Name == name })
+	i := slices.IndexFunc(c.Configured, func(p peerrpc.Peer) bool { return p.Name == name })
 	if i < 0 || c.Configured[i].Address == address {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (c *Changer) checkConfiguredAddress(name, address string) error {
 
 // checkMovable refuses to change a member's address while no majority answers at the old addresses. Only a leader can store
 // the new address, and none can be elected until the nodes find each other.
-func (c *Changer) checkMovable(ctx context.Context, peer calls.Peer) error {
+func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	oldAddress, known := c.Others.AddressOf(peer.Name)
 	moves := known && oldAddress != peer.Address
 	if !moves || c.Others.Alone() || c.Raft.LeaderName() != "" {

@@ -10,10 +10,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // maxUnlogged is how many journal entries a node may still have to add to its Merkle log when the level is raised. Adding
@@ -60,6 +60,6 @@ func checkUnlogged(level uint32, name string, unlogged uint64) error {
 	if level < state.LogLevel || unlogged <= maxUnlogged {
 		return nil
 	}
-	return calls.Unavailable("node %s is still putting the journal into its log, with %d entries to go: "+
+	return peerrpc.Unavailable("node %s is still putting the journal into its log, with %d entries to go: "+
 		"the cluster version can be raised when it has caught up, so try again later", name, unlogged)
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -18,25 +18,27 @@ const probeTimeout = 5 * time.Second
 // node's release and settings, and whether it has data (HelloReply.Begun). Prober is safe for concurrent use.
 type Prober struct {
 	Raft           Raft
-	Links          calls.Links // nil on a standalone node
-	Hello          begin.Greeting
+	Links          peerrpc.Links // nil on a standalone node
+	Hello          startup.Greeting
 	Level          func() uint32 // returns the registry's level (cluster version)
-	RecoveryRecord func() (*begin.RecoveryRecord, error)
+	RecoveryRecord func() (*startup.RecoveryRecord, error)
 }
 
 // ping returns nil if the member answers.
-func (p *Prober) ping(ctx context.Context, name string) error { return calls.Ping(ctx, p.Links, name) }
+func (p *Prober) ping(ctx context.Context, name string) error {
+	return peerrpc.Ping(ctx, p.Links, name)
+}
 
 // checkVoterHasData returns an error if a voter does not answer or has no data. It is for a join of a node that is a voter
 // already. An operator who replaces disks one by one runs such a join to learn that the node is back. If the join succeeded while
 // the node was still empty, the operator would go on to the next disk too early.
 func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
-	answer := p.Hello(ctx, calls.Peer{Name: name})
+	answer := p.Hello(ctx, peerrpc.Peer{Name: name})
 	switch {
 	case answer.Err != nil:
-		return calls.Unavailable("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
+		return peerrpc.Unavailable("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
 	case !answer.Hello.Begun:
-		return calls.Unavailable("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
+		return peerrpc.Unavailable("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
 	}
 	return nil
 }
@@ -44,7 +46,7 @@ func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 // Probe checks, before the configuration is changed, that the node answers at the requested address and can be a member. A
 // wrong address would cut the node off.
 func (p *Prober) Probe(ctx context.Context, request Request) error {
-	prober, ok := p.Links.(calls.Prober)
+	prober, ok := p.Links.(peerrpc.Prober)
 	if !ok {
 		return nil // this network cannot call a node at an arbitrary address
 	}
@@ -53,7 +55,7 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 	hello, err := helloWithRetry(ctx, prober, name, request.Address)
 	switch {
 	case err != nil:
-		return calls.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
+		return peerrpc.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
 			name, request.Address, err)
 	case hello.Begun && p.isFormerMember(name):
 		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
@@ -78,32 +80,32 @@ func (p *Prober) isFormerMember(name string) bool {
 	if err != nil || recovery == nil {
 		return false
 	}
-	return slices.Contains(recovery.FormerMembers, name) && !begin.IsMember(p.Raft.Members(), name)
+	return slices.Contains(recovery.FormerMembers, name) && !startup.IsMember(p.Raft.Members(), name)
 }
 
 // helloWithRetry sends a hello to a node at an address. It retries for up to probeTimeout, since the node may be starting.
-func helloWithRetry(ctx context.Context, prober calls.Prober, name, address string) (begin.HelloReply, error) {
+func helloWithRetry(ctx context.Context, prober peerrpc.Prober, name, address string) (startup.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
-	var hello begin.HelloReply
-	request, err := calls.Encode(calls.None{})
+	var hello startup.HelloReply
+	request, err := peerrpc.Encode(peerrpc.None{})
 	if err != nil {
 		return hello, err
 	}
 
 	var lastErr error
 	for {
-		reply, err := prober.Probe(ctx, name, address, calls.MethodHello, request)
+		reply, err := prober.Probe(ctx, name, address, peerrpc.MethodHello, request)
 		if err == nil {
-			err = calls.Open(reply, &hello)
+			err = peerrpc.Open(reply, &hello)
 			return hello, err
 		}
 		if lastErr == nil || ctx.Err() == nil { // an earlier error says more than the timeout
 			lastErr = err
 		}
 
-		if !sleep.For(ctx, begin.Poll) {
+		if !timeutil.Sleep(ctx, startup.Poll) {
 			return hello, lastErr
 		}
 	}

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -33,7 +33,7 @@ func (s *Self) IsSoleVoter() bool { return s.soleVoter.Load() }
 
 // UpdateSoleVoter updates IsSoleVoter from the current configuration.
 func (s *Self) UpdateSoleVoter(hasLed bool) {
-	s.soleVoter.Store(hasLed && begin.SoleVoter(s.Raft.Members(), s.Name))
+	s.soleVoter.Store(hasLed && startup.SoleVoter(s.Raft.Members(), s.Name))
 }
 
 // IsRemoved reports whether this node is no longer a member.
@@ -67,7 +67,7 @@ func (s *Self) RecordRemoval(removed bool) {
 // RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.
 func (s *Self) RemovedError() error {
 	return &registry.Error{
-		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: calls.RetryAfter, Cause: event.ErrNodeRemoved,
+		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: peerrpc.RetryAfter, Cause: event.ErrNodeRemoved,
 	}
 }
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -21,13 +21,13 @@ import (
 // the leader for admission (Changer.Admit).
 var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
-// CheckedData are the data that the StartupCheck verifies. begin.Data implements it.
+// CheckedData are the data that the StartupCheck verifies. startup.Data implements it.
 type CheckedData interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	// Registry returns the ID of the registry that the data belong to, or nil.
 	Registry() []byte
 	// StillReaches reports whether the data still hold the entry that another node has seen this node apply.
-	StillReaches(known begin.Reach) bool
+	StillReaches(known startup.Reach) bool
 	// MarkForgot records that the data were rolled back.
 	MarkForgot() error
 }
@@ -36,7 +36,7 @@ type CheckedData interface {
 //
 // The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's
 // vote could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers the
-// last entry that each other member has applied: its high-water mark (begin.Reach). A starting node sends the others a hello, a
+// last entry that each other member has applied: its high-water mark (startup.Reach). A starting node sends the others a hello, a
 // call outside Raft, and each reply contains the starting node's mark. If its data end before that mark, they were rolled back.
 //
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
@@ -47,8 +47,8 @@ type StartupCheck struct {
 	Life     *lifecycle.Lifetime
 	Raft     Raft
 	Data     CheckedData
-	AskKnown func(context.Context, begin.Greeting) []begin.Answer // greets all known nodes
-	Hello    begin.Greeting
+	AskKnown func(context.Context, startup.Greeting) []startup.Answer // greets all known nodes
+	Hello    startup.Greeting
 }
 
 // Run asks the other nodes until a majority has answered, and reports whether the check has passed. It returns false if the
@@ -62,27 +62,27 @@ func (s *StartupCheck) Run() (passed bool) {
 			return false
 		}
 
-		voters := begin.VotersAmong(s.Raft.Members())
+		voters := startup.VotersAmong(s.Raft.Members())
 		_, configIndex := s.Data.CommittedMembers()
 		if majorityAnswered(s.Name, latestVoters(voters, configIndex, answers), answers) {
 			return true
 		}
 
-		if !s.Life.Sleep(begin.Poll) {
+		if !s.Life.Sleep(startup.Poll) {
 			return false
 		}
-		timeout = min(2*timeout, begin.AskTimeout)
+		timeout = min(2*timeout, startup.AskTimeout)
 	}
 }
 
 // checkOnce sends a hello to all known nodes, and waits until all have answered or the timeout is over. It returns the answers
 // from this registry, or an error if they show that this node's data are wrong.
-func (s *StartupCheck) checkOnce(timeout time.Duration) ([]begin.Answer, error) {
+func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.Answer, error) {
 	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
 	defer cancel()
 
 	answers := s.AskKnown(ctx, s.Hello)
-	answers, err := s.dropForeign(answers, s.Data.Registry(), begin.VotersAmong(s.Raft.Members()))
+	answers, err := s.dropForeign(answers, s.Data.Registry(), startup.VotersAmong(s.Raft.Members()))
 	if err != nil {
 		return nil, err
 	}
@@ -96,9 +96,9 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]begin.Answer, error) 
 }
 
 // markRolledBack handles an answer which shows that this node once had newer data. It returns the error to fail with.
-func (s *StartupCheck) markRolledBack(answer begin.Answer) error {
+func (s *StartupCheck) markRolledBack(answer startup.Answer) error {
 	// The only voter has no leader that could readmit it.
-	if begin.SoleVoter(s.Raft.Members(), s.Name) {
+	if startup.SoleVoter(s.Raft.Members(), s.Name) {
 		return registry.Errorf(registry.Invalid,
 			"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+
 				"but this copy ends before that entry. Put the newer data back. If that is impossible, "+
@@ -119,8 +119,8 @@ func (s *StartupCheck) markRolledBack(answer begin.Answer) error {
 
 // dropForeign removes the answers of nodes whose data belong to another registry than ownRegistry. If a majority of the voters
 // is among them, this node's data are the wrong ones, and it returns an error.
-func (s *StartupCheck) dropForeign(answers []begin.Answer, ownRegistry []byte, voters []string) ([]begin.Answer, error) {
-	var kept []begin.Answer
+func (s *StartupCheck) dropForeign(answers []startup.Answer, ownRegistry []byte, voters []string) ([]startup.Answer, error) {
+	var kept []startup.Answer
 	var foreign []string
 	foreignVoters := 0
 	for _, answer := range answers {
@@ -150,7 +150,7 @@ func (s *StartupCheck) dropForeign(answers []begin.Answer, ownRegistry []byte, v
 
 // latestVoters returns the voters of the latest configuration that this node or any answer knows. Other nodes may have joined
 // while this node was down. ownVoters and ownIndex describe this node's configuration.
-func latestVoters(ownVoters []string, ownIndex uint64, answers []begin.Answer) []string {
+func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer) []string {
 	voters := ownVoters
 	latest := ownIndex
 	for _, answer := range answers {
@@ -170,7 +170,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []begin.Answer) [
 
 // majorityAnswered reports whether node self and the nodes that answered are a majority of the voters. A node without data,
 // or with rolled-back data, does not count: it does not remember the high-water marks.
-func majorityAnswered(self string, voters []string, answers []begin.Answer) bool {
+func majorityAnswered(self string, voters []string, answers []startup.Answer) bool {
 	count := 0
 	if slices.Contains(voters, self) {
 		count++

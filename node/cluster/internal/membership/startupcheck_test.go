@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // Only voters decide which registry a node's data belong to. Replicas with the data of another registry are left out,
@@ -14,9 +14,9 @@ import (
 func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 	t.Parallel()
 	own := []byte("this registry")
-	replies := []begin.Answer{
-		{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},
-		{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: own}},
+	replies := []startup.Answer{
+		{Peer: peerrpc.Peer{Name: "r1"}, Hello: startup.HelloReply{Registry: []byte("another")}},
+		{Peer: peerrpc.Peer{Name: "r2"}, Hello: startup.HelloReply{Registry: own}},
 	}
 
 	check := StartupCheck{Settings: Settings{Name: "n1", Event: func(event.Kind, string, ...any) {}}}
@@ -32,31 +32,31 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 func TestMajorityAnswered(t *testing.T) {
 	t.Parallel()
 	const ownConfigIndex = 5
-	five := []calls.Peer{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4"}, {Name: "n5"}}
+	five := []peerrpc.Peer{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4"}, {Name: "n5"}}
 
 	for _, tt := range []struct {
 		name  string
 		from  string
-		hello begin.HelloReply
+		hello startup.HelloReply
 		err   error
 		want  bool
 	}{
-		{name: "a voter with data", from: "n2", hello: begin.HelloReply{Begun: true}, want: true},
-		{name: "a voter with the founding entry", from: "n2", hello: begin.HelloReply{Founded: true}, want: true},
-		{name: "a voter without data", from: "n2", hello: begin.HelloReply{}, want: false},
-		{name: "a voter that was rolled back", from: "n2", hello: begin.HelloReply{Begun: true, Forgot: true}, want: false},
-		{name: "a failed call", from: "n2", hello: begin.HelloReply{Begun: true}, err: errors.New("timeout"), want: false},
-		{name: "a nonvoter", from: "replica", hello: begin.HelloReply{Begun: true}, want: false},
+		{name: "a voter with data", from: "n2", hello: startup.HelloReply{Begun: true}, want: true},
+		{name: "a voter with the founding entry", from: "n2", hello: startup.HelloReply{Founded: true}, want: true},
+		{name: "a voter without data", from: "n2", hello: startup.HelloReply{}, want: false},
+		{name: "a voter that was rolled back", from: "n2", hello: startup.HelloReply{Begun: true, Forgot: true}, want: false},
+		{name: "a failed call", from: "n2", hello: startup.HelloReply{Begun: true}, err: errors.New("timeout"), want: false},
+		{name: "a nonvoter", from: "replica", hello: startup.HelloReply{Begun: true}, want: false},
 		{
 			name: "the cluster has grown",
-			from: "n2", hello: begin.HelloReply{Begun: true, Changed: ownConfigIndex + 1, Voters: five}, want: false,
+			from: "n2", hello: startup.HelloReply{Begun: true, Changed: ownConfigIndex + 1, Voters: five}, want: false,
 		},
 		{
 			name: "the cluster was larger before",
-			from: "n2", hello: begin.HelloReply{Begun: true, Changed: ownConfigIndex - 1, Voters: five}, want: true,
+			from: "n2", hello: startup.HelloReply{Begun: true, Changed: ownConfigIndex - 1, Voters: five}, want: true,
 		},
 	} {
-		answers := []begin.Answer{{Peer: calls.Peer{Name: tt.from}, Hello: tt.hello, Err: tt.err}}
+		answers := []startup.Answer{{Peer: peerrpc.Peer{Name: tt.from}, Hello: tt.hello, Err: tt.err}}
 		voters := latestVoters([]string{"n1", "n2", "n3"}, ownConfigIndex, answers)
 		if got := majorityAnswered("n1", voters, answers); got != tt.want {
 			t.Errorf("%s: majorityAnswered = %t, want %t", tt.name, got, tt.want)

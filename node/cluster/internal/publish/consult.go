@@ -14,11 +14,11 @@ import (
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 const errUnconfirmed publicError = "the leader is waiting for a quorum of witnesses and auditors"
@@ -109,7 +109,7 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 	c.term = nil
 	c.consulted = false
 	if trust != nil {
-		c.client = notary.NewWitnesses(trust, transport, nil)
+		c.client = logsigner.NewWitnesses(trust, transport, nil)
 		c.client.Event = c.Event
 		c.client.Remember(previous)
 	}
@@ -127,7 +127,7 @@ func sameTrust(a, b *proof.Trust) bool {
 // that this leader wants to sign. The log only grows, so no earlier leader can have signed a larger checkpoint.
 func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
 	log := c.State.Log()
-	c.consultation = notary.Consultation{
+	c.consultation = logsigner.Consultation{
 		Inherited: first.Size,
 		Keys:      append([]string{key}, c.State.Policy().Checkpoint...),
 		Log:       log,

@@ -12,13 +12,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 const (
@@ -42,7 +42,7 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Only the Sealer's goroutine uses a Cosigner. The exceptions are Unwitnessed and Failure, which any goroutine may call.
 type Cosigner struct {
 	Name          string // of this node
-	Notary        *notary.Notary
+	Notary        *logsigner.Notary
 	Witnesses     WitnessFunc   // nil if none are configured
 	Zone          ZoneFunc      // nil if the node follows no root zone (the signed list of all registries)
 	QuorumTimeout time.Duration // after this wait, a checkpoint is published without a quorum of cosignatures
@@ -57,18 +57,18 @@ type Cosigner struct {
 	Leader           Leader
 
 	trust  *proof.Trust
-	client *notary.Witnesses // for the witnesses in trust; nil if there are none
+	client *logsigner.Witnesses // for the witnesses in trust; nil if there are none
 
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
 	term           *lifecycle.LeaderTerm // for which consultation was prepared; nil before that
-	consultation   notary.Consultation
+	consultation   logsigner.Consultation
 	inheritedExact bool // consultation.Inherited, the largest size that earlier leaders signed, is exact and not an upper bound
 	consulted      bool // a quorum of witnesses has answered
 
 	waitingSince time.Time // when the wait for a quorum of cosignatures began; zero if there is no wait
 	unwitnessed  atomic.Uint64
-	lastClient   atomic.Pointer[notary.Witnesses] // client, for other goroutines
+	lastClient   atomic.Pointer[logsigner.Witnesses] // client, for other goroutines
 }
 
 // Failure returns why the named witness has failed this leader's last request. It is nil on a node that does not lead.
@@ -134,7 +134,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 
 // checkObjections stores what the witnesses have objected in this term, and returns an error while any objection stands.
 func (c *Cosigner) checkObjections(ctx context.Context, term *lifecycle.LeaderTerm, origin string) error {
-	var received []notary.Objection
+	var received []logsigner.Objection
 	if c.client != nil && c.term == term {
 		received = c.client.Objections()
 	}
@@ -175,7 +175,7 @@ func (c *Cosigner) waitContext(
 				return
 			}
 
-			sleep.For(ctx, abortCheckInterval)
+			timeutil.Sleep(ctx, abortCheckInterval)
 		}
 	})
 	return ctx, cancel

@@ -11,11 +11,11 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // testNode is node "a", the leader of the voters a, b and c. Its state and notary are real. It stands in for Raft and for the
@@ -57,7 +57,7 @@ func newEmptyNode(t *testing.T) *testNode {
 }
 
 func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *Publisher {
-	signer := &notary.Notary{Host: "registry.example", Key: testkit.Key(), Guard: filepath.Join(n.t.TempDir(), "guard")}
+	signer := &logsigner.Notary{Host: "registry.example", Key: testkit.Key(), Guard: filepath.Join(n.t.TempDir(), "guard")}
 	members := func() ([]raft.Server, uint64) { return n.Members().Servers, n.configIndex }
 	objections := &Objections{
 		Notary: signer, Store: signer.OpenObjections(), State: store, Leader: n,

@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // FoundingIndex is the Raft index of a cluster's first configuration.
@@ -34,7 +34,7 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 	}
 
 	servers, configIndex := c.CommittedMembers()
-	voters := begin.VotersAmong(raft.Configuration{Servers: servers})
+	voters := startup.VotersAmong(raft.Configuration{Servers: servers})
 
 	allAnswered := true
 	complete := configIndex == FoundingIndex // the first case above
@@ -61,19 +61,19 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 
 // askLastSigned returns the last signed checkpoint of this node and of each other voter, in any order. An element is nil if
 // the node did not answer, or cannot tell.
-func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*notary.Last {
+func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*logsigner.Last {
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()
 
 	index, _ := c.State.Applied()
-	all := []*notary.Last{c.Notary.Last()}
+	all := []*logsigner.Last{c.Notary.Last()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
 
-	replies := make(chan *notary.Last, len(others))
+	replies := make(chan *logsigner.Last, len(others))
 	for _, name := range others {
 		c.Life.Go(func() {
 			var reply RootReply
-			if err := c.Others.Call(ctx, name, calls.MethodRoot, RootRequest{Index: index, WantSigned: true}, &reply); err != nil {
+			if err := c.Others.Call(ctx, name, peerrpc.MethodRoot, RootRequest{Index: index, WantSigned: true}, &reply); err != nil {
 				reply.Signed = nil
 			}
 			replies <- reply.Signed

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 )
 
 // A new leader asks the voters for the largest checkpoint that any node has signed. If it trusted an incomplete answer, it would
@@ -20,19 +20,19 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64
-		c           *notary.Last // nil if voter c is down
+		c           *logsigner.Last // nil if voter c is down
 		wantSize    int64
 		wantKnown   bool
 	}{
-		{name: "founding members", configIndex: FoundingIndex, c: &notary.Last{}, wantSize: 5, wantKnown: true},
+		{name: "founding members", configIndex: FoundingIndex, c: &logsigner.Last{}, wantSize: 5, wantKnown: true},
 		{name: "a voter is down", configIndex: FoundingIndex, wantSize: 5},
-		{name: "members changed since", configIndex: 9, c: &notary.Last{Epoch: epoch, Size: 7, Members: 8}, wantSize: 7},
-		{name: "same members", configIndex: 9, c: &notary.Last{Epoch: epoch, Size: 7, Members: 9}, wantSize: 7, wantKnown: true},
-		{name: "earlier epoch", configIndex: 9, c: &notary.Last{Epoch: epoch - 1, Size: 7, Members: 9}, wantSize: 5},
-		{name: "unknown configuration", configIndex: 0, c: &notary.Last{Epoch: epoch, Size: 7}, wantSize: 7},
+		{name: "members changed since", configIndex: 9, c: &logsigner.Last{Epoch: epoch, Size: 7, Members: 8}, wantSize: 7},
+		{name: "same members", configIndex: 9, c: &logsigner.Last{Epoch: epoch, Size: 7, Members: 9}, wantSize: 7, wantKnown: true},
+		{name: "earlier epoch", configIndex: 9, c: &logsigner.Last{Epoch: epoch - 1, Size: 7, Members: 9}, wantSize: 5},
+		{name: "unknown configuration", configIndex: 0, c: &logsigner.Last{Epoch: epoch, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootReply{"b": {Signed: &notary.Last{Epoch: epoch, Size: 5, Members: FoundingIndex}}}
+		n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{Epoch: epoch, Size: 5, Members: FoundingIndex}}}
 		if tc.c != nil {
 			n.replies["c"] = RootReply{Signed: tc.c}
 		}
@@ -47,7 +47,7 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 // All voters answer, but each look at the members finds a newer configuration, so a voter may have been missed.
 func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 	n := newTestNode(t)
-	n.replies = map[string]RootReply{"b": {Signed: &notary.Last{}}, "c": {Signed: &notary.Last{}}}
+	n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{}}, "c": {Signed: &logsigner.Last{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
 		configIndex++ // FoundingIndex at the first call
@@ -63,7 +63,7 @@ func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 func TestNodeThatMayStillSignReportsNoLastCheckpoint(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
-	reported := func() *notary.Last {
+	reported := func() *logsigner.Last {
 		reply, err := n.HandleRoot(t.Context(), RootRequest{WantSigned: true})
 		noError(t, err)
 		return reply.Signed

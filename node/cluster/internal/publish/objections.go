@@ -3,11 +3,11 @@ package publish
 import (
 	"context"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // Objections stops the signing of the registry's Merkle log while a witness objects to it. Witnesses are external servers that
@@ -19,8 +19,8 @@ import (
 //
 // Objections are stored on disk, and shared among the voters. The type is safe for concurrent use.
 type Objections struct {
-	Notary *notary.Notary     // nil if this node has no checkpoint key
-	Store  *notary.Objections // nil if Notary is nil
+	Notary *logsigner.Notary     // nil if this node has no checkpoint key
+	Store  *logsigner.Objections // nil if Notary is nil
 	State  *state.Store
 	Leader Leader
 
@@ -29,7 +29,7 @@ type Objections struct {
 }
 
 // Standing returns the objections that keep the current log from being signed.
-func (o *Objections) Standing() []notary.Objection {
+func (o *Objections) Standing() []logsigner.Objection {
 	if o.Store == nil {
 		return nil
 	}
@@ -46,15 +46,15 @@ func (o *Objections) Overrule(witness string) error {
 
 // check stores the objections that this node has received as the leader of term. It returns an error while any objection to
 // the log stands. origin is the name of the log.
-func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []notary.Objection) error {
-	var toStore []notary.Objection
+func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
+	var toStore []logsigner.Objection
 	combined := o.Store.Standing(origin, received...)
 	stored := o.Store.Standing(origin)
 	if len(combined) > len(stored) {
 		// There is a new objection. It counts only if this node still leads. Otherwise the checkpoint that this node lacks may
 		// be one that a newer leader has rightly signed.
 		if err := o.ConfirmLeadership(ctx); err != nil || o.Leader.Leading() != term {
-			return calls.ErrNoLeader
+			return peerrpc.ErrNoLeader
 		}
 		toStore = combined
 	}
@@ -68,7 +68,7 @@ func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, orig
 }
 
 // mostSerious returns the objection to show to the operator: a proven one if there is any. It returns nil for an empty list.
-func mostSerious(objections []notary.Objection) error {
+func mostSerious(objections []logsigner.Objection) error {
 	var chosen error
 	for _, objection := range objections {
 		if chosen == nil || objection.Proved {
@@ -79,7 +79,7 @@ func mostSerious(objections []notary.Objection) error {
 }
 
 // exchange stores the objections that another voter has sent, and returns this node's objections to the current log.
-func (o *Objections) exchange(theirs []notary.Objection) []notary.Objection {
+func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objection {
 	if o.Store == nil {
 		return nil
 	}

@@ -5,13 +5,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // failureLogInterval is how often a lasting failure to publish is logged.
@@ -23,8 +23,8 @@ const failureLogInterval = time.Minute
 //
 // Only the Sealer's goroutine publishes. HandleRoot (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
-	Notary  *notary.Notary // nil if this node has no checkpoint key
-	Timeout time.Duration  // for proposing the checkpoint
+	Notary  *logsigner.Notary // nil if this node has no checkpoint key
+	Timeout time.Duration     // for proposing the checkpoint
 	Event   event.Reporter
 
 	Life             *lifecycle.Lifetime
@@ -73,7 +73,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 
 // signAndPropose takes one checkpoint through all steps: check, sign, cosign and commit.
 func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) error {
-	key, err := notary.VerifierKey(checkpoint.Origin, p.Notary.Key.Public())
+	key, err := logsigner.VerifierKey(checkpoint.Origin, p.Notary.Key.Public())
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint
 
 	_, configIndex := p.CommittedMembers()
 	if p.Leader.Leading() != term {
-		return "", calls.ErrNoLeader
+		return "", peerrpc.ErrNoLeader
 	}
 	return p.Signer.sign(checkpoint, configIndex)
 }

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // The leader, a, signs a checkpoint only if one of the other two voters reports the same root hash. If both report another
@@ -60,8 +60,8 @@ func TestCheckpointOfEndedTermIsNotSigned(t *testing.T) {
 			ended := n.term
 			n.term = current
 
-			if err := n.signAndPropose(t.Context(), ended, n.next); !errors.Is(err, calls.ErrNoLeader) {
-				t.Errorf("publishing: got %v, want %v", err, calls.ErrNoLeader)
+			if err := n.signAndPropose(t.Context(), ended, n.next); !errors.Is(err, peerrpc.ErrNoLeader) {
+				t.Errorf("publishing: got %v, want %v", err, peerrpc.ErrNoLeader)
 			}
 			n.wantSigned(false)
 		})
@@ -84,7 +84,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 // A restore changes the log's name, so the policy's checkpoint keys no longer apply. Every voter says so, but none is unhealthy.
 func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	n := newEmptyNode(t)
-	otherLog, err := notary.VerifierKey("registry.example/xz/7", n.Notary.Key.Public())
+	otherLog, err := logsigner.VerifierKey("registry.example/xz/7", n.Notary.Key.Public())
 	noError(t, err)
 	n.raiseLevel()
 	n.installPolicy(otherLog)
@@ -100,8 +100,8 @@ func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
 func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
 	n := newTestNode(t)
-	objection := notary.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
-	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []notary.Objection{objection}}}
+	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
+	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}
 
 	if err := n.publishNext(); !errors.Is(err, objection) {
 		t.Errorf("publishing: got %v, want %v", err, objection)
@@ -118,10 +118,10 @@ func TestDeposedLeaderStoresNoObjection(t *testing.T) {
 	n := newTestNode(t)
 	objections := n.Cosigner.Objections
 	objections.ConfirmLeadership = func(context.Context) error { return errors.New("no majority") }
-	received := []notary.Objection{{Origin: n.next.Origin, Witness: "one", Size: 99}}
+	received := []logsigner.Objection{{Origin: n.next.Origin, Witness: "one", Size: 99}}
 
-	if err := objections.check(t.Context(), n.term, n.next.Origin, received); !errors.Is(err, calls.ErrNoLeader) {
-		t.Errorf("check: got %v, want %v", err, calls.ErrNoLeader)
+	if err := objections.check(t.Context(), n.term, n.next.Origin, received); !errors.Is(err, peerrpc.ErrNoLeader) {
+		t.Errorf("check: got %v, want %v", err, peerrpc.ErrNoLeader)
 	}
 	if got := objections.Standing(); len(got) > 0 {
 		t.Errorf("stored objections: got %v, want none", got)

@@ -1,6 +1,6 @@
 package publish
 
-// This file has both sides of calls.MethodRoot. Before the leader signs a checkpoint (the size and root hash of the registry's
+// This file has both sides of peerrpc.MethodRoot. Before the leader signs a checkpoint (the size and root hash of the registry's
 // Merkle log), it compares that root hash with the other voters'. So a leader with a corrupt state never signs a wrong log.
 
 import (
@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 const (
@@ -35,8 +35,8 @@ const (
 // The next leader must not sign either. Sending the objections with this call stores them on a majority of the voters. A later
 // leader also has to call a majority before it signs, so at least one reply tells it of them.
 type RootRequest struct {
-	Index      uint64             `cbor:"1,keyasint"`
-	Objections []notary.Objection `cbor:"2,keyasint,omitempty"`
+	Index      uint64                `cbor:"1,keyasint"`
+	Objections []logsigner.Objection `cbor:"2,keyasint,omitempty"`
 
 	// WantSigned asks for RootReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed.
 	// It needs that to judge a witness's claim, because an earlier leader may have signed a checkpoint without publishing it.
@@ -45,12 +45,12 @@ type RootRequest struct {
 
 // RootReply answers a RootRequest.
 type RootReply struct {
-	Size       int64              `cbor:"1,keyasint"`
-	Root       [32]byte           `cbor:"2,keyasint"`
-	Objections []notary.Objection `cbor:"3,keyasint,omitempty"`
+	Size       int64                 `cbor:"1,keyasint"`
+	Root       [32]byte              `cbor:"2,keyasint"`
+	Objections []logsigner.Objection `cbor:"3,keyasint,omitempty"`
 
 	// Signed is the last checkpoint that the voter has signed. It is nil if the voter cannot tell.
-	Signed *notary.Last `cbor:"4,keyasint,omitempty"`
+	Signed *logsigner.Last `cbor:"4,keyasint,omitempty"`
 }
 
 // HandleRoot answers the leader's RootRequest.
@@ -112,7 +112,7 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 	index, _ := r.State.Applied()
 	ownObjections := r.Objections.exchange(nil) // stores its argument and returns this node's objections, so nil only reads
 	request := RootRequest{Index: index, Objections: ownObjections}
-	voters := begin.VotersAmong(r.Raft.Members())
+	voters := startup.VotersAmong(r.Raft.Members())
 
 	// The calls outlive this function by lateReplyTimeout.
 	callCtx, cancelCalls := context.WithCancel(r.Life.Context())
@@ -160,7 +160,7 @@ func (r *RootCheck) askRoot(ctx context.Context, name string, request RootReques
 	}
 
 	var reply RootReply
-	_ = r.Others.Call(ctx, name, calls.MethodRoot, request, &reply)
+	_ = r.Others.Call(ctx, name, peerrpc.MethodRoot, request, &reply)
 	r.Objections.exchange(reply.Objections) // stores the voter's objections
 	return reply
 }

@@ -10,12 +10,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // idleInterval is the longest time that the Sealer sleeps, and so the longest that a new leader takes to start sealing.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // keyProbeInterval is how often a healthy key is probed. It is long, because a hardware module may count or bill signatures.
@@ -30,7 +30,7 @@ var errNoKey = errors.New("this node has no checkpoint-key: " +
 //
 // Only the Sealer's goroutine signs and probes. Fault and Slow are safe for concurrent use.
 type Signer struct {
-	Notary       *notary.Notary // nil if this node has no checkpoint key
+	Notary       *logsigner.Notary // nil if this node has no checkpoint key
 	Replica      bool
 	StallTimeout time.Duration // how long signing may be slow before that is a fault
 	State        *state.Store
@@ -70,7 +70,7 @@ func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, 
 }
 
 // timedNotary returns a copy of the notary whose signatures are measured in s.latency.
-func (s *Signer) timedNotary() *notary.Notary {
+func (s *Signer) timedNotary() *logsigner.Notary {
 	timed := *s.Notary
 	timed.Key = timedKey{Signer: s.Notary.Key, latency: &s.latency}
 	return &timed
@@ -142,7 +142,7 @@ func (s *Signer) checkSettings() error {
 	}
 
 	_, logName, _ := strings.Cut(published.Origin, "/")
-	key, err := notary.VerifierKey(s.Notary.Host+"/"+logName, s.Notary.Key.Public())
+	key, err := logsigner.VerifierKey(s.Notary.Host+"/"+logName, s.Notary.Key.Public())
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (s *Signer) checkFirstKey() error {
 		return nil
 	}
 
-	key, err := notary.VerifierKey(first.Origin, s.Notary.Key.Public())
+	key, err := logsigner.VerifierKey(first.Origin, s.Notary.Key.Public())
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 

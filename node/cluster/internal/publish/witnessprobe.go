@@ -12,13 +12,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // witnessProbeInterval is how often the witnesses are probed while a checkpoint is overdue. It is also the probe's timeout.
@@ -29,8 +29,8 @@ const witnessProbeInterval = 4 * time.Second
 // If no voter reaches them, that is not a fault of this node. A change of leader would even do harm, because a new leader
 // must consult the witnesses before it signs anything.
 type WitnessProbe struct {
-	Notary    *notary.Notary // nil if this node has no checkpoint key
-	Witnesses WitnessFunc    // nil if none are configured
+	Notary    *logsigner.Notary // nil if this node has no checkpoint key
+	Witnesses WitnessFunc       // nil if none are configured
 	Replica   bool
 	Life      *lifecycle.Lifetime
 	State     *state.Store

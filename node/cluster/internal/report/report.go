@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -33,7 +33,7 @@ type Report struct {
 	MaxLevel     uint32          `cbor:"7,keyasint"` // the highest level (cluster version) that its release supports
 	Version      string          `cbor:"8,keyasint"`
 	Replica      bool            `cbor:"9,keyasint"`
-	Reach        begin.Reach     `cbor:"10,keyasint"`           // the last entry that it has applied, to detect a later rollback
+	Reach        startup.Reach   `cbor:"10,keyasint"`           // the last entry that it has applied, to detect a later rollback
 	Process      uint64          `cbor:"11,keyasint"`           // an ID of its process, to detect two that use one node name
 	ClockWarning string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
 	Unlogged     uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log

@@ -3,7 +3,7 @@ package transport
 import (
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // Base is the unfiltered Raft transport of a node.
@@ -26,8 +26,8 @@ func Loopback(name string) *Base {
 }
 
 // Network returns the transport that reaches the other nodes over links. It receives only from the nodes that accepts allows.
-func Network(links calls.Links, accepts func(from string) bool) (*Base, error) {
-	if guard, ok := links.(calls.RaftGuard); ok {
+func Network(links peerrpc.Links, accepts func(from string) bool) (*Base, error) {
+	if guard, ok := links.(peerrpc.RaftGuard); ok {
 		guard.GuardRaft(accepts)
 	}
 

@@ -7,10 +7,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/startup"
+	"github.com/dcann/dcann/node/state"
 )
 
 // FormerMembers drops Raft messages from the members that a disaster recovery left behind.
@@ -22,7 +22,7 @@ import (
 // FormerMembers is safe for concurrent use.
 type FormerMembers struct {
 	Name     string // of this node
-	Recovery *begin.RecoveryRecord
+	Recovery *startup.RecoveryRecord
 	Raft     Raft
 	Log      *raftlog.Log
 	State    *state.Store
@@ -71,7 +71,7 @@ func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool,
 		return f.isFromLeaderSinceRecovery(rpc), 0
 	}
 
-	if begin.IsMember(f.Raft.Members(), sender) {
+	if startup.IsMember(f.Raft.Members(), sender) {
 		return true, 0
 	}
 

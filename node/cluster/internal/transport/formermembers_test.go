@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // Node n1 was recovered at journal position 7 without its former member n2, which now calls it again. The operator is told
@@ -15,7 +15,7 @@ func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 	var messages []string
 	former := &FormerMembers{
 		Name:     "n1",
-		Recovery: &begin.RecoveryRecord{Position: 7},
+		Recovery: &startup.RecoveryRecord{Position: 7},
 		Event:    func(_ event.Kind, what string, _ ...any) { messages = append(messages, what) },
 	}
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
@@ -66,7 +66,7 @@ func (f *Filter) waitUntilReachable(id raft.ServerID, stream *stream) {
 func (f *Filter) replicatesTo(id raft.ServerID, term uint64) bool {
 	<-f.Raft.Started()
 	stillLeader := f.Raft.IsLeader() && f.Raft.CurrentTerm() == term
-	return stillLeader && begin.IsMember(f.Raft.Members(), string(id))
+	return stillLeader && startup.IsMember(f.Raft.Members(), string(id))
 }
 
 // TimeoutNow implements raft.Transport. It gives up after one election timeout, because Raft refuses writes while it waits.
@@ -91,7 +91,7 @@ func (f *Filter) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestVoteRequest, response *raft.RequestVoteResponse,
 ) error {
 	if f.BoundToTerm() {
-		return calls.Unavailable("node %s does not stand for election yet: a write of its last term has no outcome", f.Name)
+		return peerrpc.Unavailable("node %s does not stand for election yet: a write of its last term has no outcome", f.Name)
 	}
 	return f.Transport.RequestVote(id, target, request, response)
 }
@@ -108,7 +108,7 @@ func (f *Filter) RequestPreVote(
 	}
 
 	if !f.Participation.HasStarted() {
-		return calls.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached",
+		return peerrpc.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached",
 			f.Name)
 	}
 	if err := f.Candidacy.CheckPreVote(); err != nil {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // Replication tracks, for each follower, whether the entries that this node sends as the leader arrive. Filter.AppendEntries
@@ -88,7 +88,7 @@ func (r *Replication) check() error {
 		return nil
 	}
 
-	voters := begin.VotersAmong(r.Raft.Members())
+	voters := startup.VotersAmong(r.Raft.Members())
 	term := r.Raft.CurrentTerm()
 	var stalled errtext.List
 	for _, name := range voters {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // offerInterval is how often a leader repeats the offer of a snapshot that was refused.
@@ -88,7 +88,7 @@ func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequ
 	defer ticker.Stop()
 
 	incoming := f.Transport.Consumer()
-	maxSilence := calls.MaxSnapshotPause
+	maxSilence := peerrpc.MaxSnapshotPause
 	for {
 		select {
 		case response := <-done:
@@ -133,7 +133,7 @@ func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotReques
 
 // interruptSnapshot breaks the connection of a stalled snapshot, which makes the blocked Read fail.
 func (f *Filter) interruptSnapshot() {
-	if links, ok := f.Links.(calls.Interrupter); ok {
+	if links, ok := f.Links.(peerrpc.Interrupter); ok {
 		f.Event(event.SnapshotStalled, "nothing comes any more of the state that is being received: it will be sent anew")
 		links.Interrupt()
 	}

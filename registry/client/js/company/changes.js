@@ -1,4 +1,4 @@
-// Reads a gate's feed for the names of ended grants (internal/apps/FORMAT.md, "News and notices"). It verifies no
+// Reads a gate's feed for the names of ended grants (apps/FORMAT.md, "News and notices"). It verifies no
 // receipt: that takes the provider's former keys, which a resolver does not serve.
 import { isName, matches, split } from '../form.js'
 import { ends } from '../receipts.js'

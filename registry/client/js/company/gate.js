@@ -104,7 +104,7 @@ export class Gate {
   }
 
   /**
-   * Throws unless a reply is a success of the gate itself (internal/apps/FORMAT.md, "Whose answer it is").
+   * Throws unless a reply is a success of the gate itself (apps/FORMAT.md, "Whose answer it is").
    * @param {Reply} reply
    */
   async #checkSuccess(reply) {

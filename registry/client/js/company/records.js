@@ -1,4 +1,4 @@
-// Parses a file of records for a company (internal/apps/FORMAT.md, "Shapes"). The wallet uses parseRecords alone, so
+// Parses a file of records for a company (apps/FORMAT.md, "Shapes"). The wallet uses parseRecords alone, so
 // that the holder still sees a line with damaged text.
 import { Buffer, isUtf8 } from 'node:buffer'
 import { parseRecords } from '../shapes.js'

@@ -1,4 +1,4 @@
-// Decides whether a stored grant has ended (internal/apps/FORMAT.md, "The state of a stored grant").
+// Decides whether a stored grant has ended (apps/FORMAT.md, "The state of a stored grant").
 import { day } from '../form.js'
 import { checkSignal, hasTimedOut } from './abort.js'
 import { check, DcannError } from './errors.js'

@@ -1,6 +1,6 @@
 // Tests compare.js and coalition.js, with the vectors that the Go code is tested with too.
 //
-//   node compare.mjs internal/apps/protocols/compare/testdata/vectors.json
+//   node compare.mjs apps/coalition/compare/testdata/vectors.json
 //
 // A coalition is a company that publishes questions, and a signed table of counts of its members' answers.
 import { deepStrictEqual, rejects, throws } from 'node:assert'

@@ -1,6 +1,6 @@
 // Tests the client as a holder and as a company at a real gate. The tests run in order, and share one place.
 //
-// internal/e2e/javascript/gate_test.go starts the servers. It passes, as JSON, the records of the vault and the shop,
+// scripts/e2e/javascript/gate_test.go starts the servers. It passes, as JSON, the records of the vault and the shop,
 // the keys, a link with the shop's request, and the URL of a faulty server. The place has one file, a.txt.
 //
 // A gate is a provider's file server, a place is one of the holder's folders there, and a grant lets a company use it.

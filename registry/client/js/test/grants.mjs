@@ -1,4 +1,4 @@
-// Tests requests, grants and receipts with the examples in internal/apps/FORMAT.md, and with invalid variants.
+// Tests requests, grants and receipts with the examples in apps/FORMAT.md, and with invalid variants.
 // It needs no server.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -21,7 +21,7 @@ const {
 } = client
 
 // The document labels each example, as in "The grant's header:", and indents its text.
-const format = readFileSync(new URL('../../../../internal/apps/FORMAT.md', import.meta.url), 'utf8')
+const format = readFileSync(new URL('../../../../apps/FORMAT.md', import.meta.url), 'utf8')
 const examples = {}
 for (const [, label, text] of format.matchAll(/^The ([a-z' ]+):\n\n {4}(.+)$/gm)) examples[label] = text
 

@@ -1,4 +1,4 @@
-// Tests what a wallet needs: device keys, recovery sheets, drafts and recovery. internal/e2e/javascript/holder_test.go
+// Tests what a wallet needs: device keys, recovery sheets, drafts and recovery. scripts/e2e/javascript/holder_test.go
 // starts a registry, and writes the file with the word list, a passport's sheet, QR codes and a passkey's test vector.
 //
 //   node holder.mjs http://127.0.0.1:7400 made.json

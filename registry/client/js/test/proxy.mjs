@@ -1,6 +1,6 @@
 // Tests that no method of the client mistakes a proxy's response for that of the gate or the registry.
 //
-// internal/e2e/javascript/gate_test.go starts the servers behind a proxy that injects faults, and passes their
+// scripts/e2e/javascript/gate_test.go starts the servers behind a proxy that injects faults, and passes their
 // addresses as JSON. Each fault is injected into each request of each method. The method must either really succeed,
 // or report an outage and then succeed when it is retried.
 import assert from 'node:assert/strict'

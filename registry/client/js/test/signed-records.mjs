@@ -1,4 +1,4 @@
-// Tests signed-records.js with the example in internal/apps/FORMAT.md, and the cases that the Go package runs too.
+// Tests signed-records.js with the example in apps/FORMAT.md, and the cases that the Go package runs too.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { importKey } from '../index.js'
@@ -7,7 +7,7 @@ import { readSignature, verifySignature } from '../signed-records.js'
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 
 // The example is two indented lines: a record, and its signature.
-const format = read('../internal/apps/FORMAT.md')
+const format = read('../apps/FORMAT.md')
 const [, recordLine, signatureLine, jws] = /^ {4}(.+\n) {4}(\{"dcann_signature":"(.+)"\}\n)/m.exec(format)
 const { iss, sub } = JSON.parse(Buffer.from(jws.split('.')[1], 'base64url'))
 

@@ -1,4 +1,4 @@
-// Tests downloads from a real gate through a proxy that breaks connections. internal/e2e/javascript/gate_test.go
+// Tests downloads from a real gate through a proxy that breaks connections. scripts/e2e/javascript/gate_test.go
 // starts the gate, and passes its record and the holder's key as JSON, and then a temporary directory.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'

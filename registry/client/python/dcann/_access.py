@@ -27,7 +27,7 @@ MAX_RECORD_FILES = 100_000
 is_cursor = matches(r"[^\ud800-\udfff]{0,2048}")
 is_short = or_null(matches(r".{0,64}"))
 
-# A part of a file name (internal/apps/FORMAT.md, "Files"). No server or disk can read it as another path.
+# A part of a file name (apps/FORMAT.md, "Files"). No server or disk can read it as another path.
 SEGMENT = r"(?![. ]*(;|/|$))(?!(\.|%2[eE])+(/|$))[^/\\\x00-\x1f\x7f-\x9f\ud800-\udfff]{1,255}"
 is_file_name = matches(rf"(?=.{{1,1024}}$){SEGMENT}(/{SEGMENT})*")
 is_item = members({"name": matches(SEGMENT + "/?")}, {"size": integer(-1, 2**63), "modified": is_short, "sha256": is_short})

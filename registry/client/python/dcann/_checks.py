@@ -1,4 +1,4 @@
-"""The checks of internal/apps/FORMAT.md, "Reading with any OAuth client". They do no I/O.
+"""The checks of apps/FORMAT.md, "Reading with any OAuth client". They do no I/O.
 
 Each call of check has a vector in resolver/company/testdata/vectors.json that fails without it.
 """

@@ -1,4 +1,4 @@
-"""Calls one provider's gate, and tells its responses from a proxy's (internal/apps/FORMAT.md, "Whose answer it is")."""
+"""Calls one provider's gate, and tells its responses from a proxy's (apps/FORMAT.md, "Whose answer it is")."""
 
 import secrets
 import time

@@ -1,4 +1,4 @@
-"""The format of permissions and grants (internal/apps/FORMAT.md, "The permission" and "Grant")."""
+"""The format of permissions and grants (apps/FORMAT.md, "The permission" and "Grant")."""
 
 import copy
 from dataclasses import dataclass, field

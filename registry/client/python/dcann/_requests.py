@@ -1,4 +1,4 @@
-"""The company's identity, and the requests that it signs (internal/apps/FORMAT.md, "Request")."""
+"""The company's identity, and the requests that it signs (apps/FORMAT.md, "Request")."""
 
 import math
 import secrets

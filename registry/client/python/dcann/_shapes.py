@@ -1,4 +1,4 @@
-"""The standard kinds of record (internal/apps/FORMAT.md, "Shapes"). The JSON Schemas in registry/shape have the same rules."""
+"""The standard kinds of record (apps/FORMAT.md, "Shapes"). The JSON Schemas in registry/shape have the same rules."""
 
 import calendar
 import hashlib

@@ -1,4 +1,4 @@
-"""Decides whether a stored grant has ended (internal/apps/FORMAT.md, "The state of a stored grant")."""
+"""Decides whether a stored grant has ended (apps/FORMAT.md, "The state of a stored grant")."""
 
 from dataclasses import dataclass
 from datetime import datetime

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // readClientKey reads the key of private_key_jwt: a key of dcann key new, or an RSA key, which some providers demand.

@@ -3,7 +3,7 @@ package coalitioncmd
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/apps/coalition"
 )
 
 var (

@@ -14,20 +14,20 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/apps/coalition"
-	"github.com/dcann/dcann/internal/apps/protocols/compare"
-	"github.com/dcann/dcann/internal/core/protocols/directory"
-	"github.com/dcann/dcann/internal/plumbing/formatversion"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/apps/coalition"
+	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // Kind is the server.
@@ -202,7 +202,7 @@ func providers(ctx context.Context, r *server.Registries) (all []registry.ID, fa
 	return all, failed
 }
 
-func providersIn(ctx context.Context, r *server.Registries, country registry.Country) ([]directory.Entry, error) {
+func providersIn(ctx context.Context, r *server.Registries, country registry.Country) ([]client.DirectoryEntry, error) {
 	home, err := r.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err
@@ -210,6 +210,6 @@ func providersIn(ctx context.Context, r *server.Registries, country registry.Cou
 
 	ctx, cancel := context.WithTimeout(ctx, listTakes)
 	defer cancel()
-	nodes := directory.Registry{Country: country, Nodes: home.Nodes, Transport: cmp.Or(home.Transport, r.Options.Transport)}
+	nodes := client.Directory{Country: country, Nodes: home.Nodes, Transport: cmp.Or(home.Transport, r.Options.Transport)}
 	return nodes.Active(ctx, registry.RoleProvider, maxProviders)
 }

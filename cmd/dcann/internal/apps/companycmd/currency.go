@@ -3,8 +3,8 @@ package companycmd
 import (
 	"golang.org/x/text/currency"
 
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/grant"
 )
 

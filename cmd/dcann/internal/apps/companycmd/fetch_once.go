@@ -13,9 +13,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"

@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/connector"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
-	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/service"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 )
 
 // Kind is the server.

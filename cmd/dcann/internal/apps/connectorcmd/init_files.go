@@ -17,12 +17,12 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/connector/webhooks"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/apps/connector/login"
-	"github.com/dcann/dcann/internal/apps/connector/webhooks"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )

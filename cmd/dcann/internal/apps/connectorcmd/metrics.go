@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/apps/connector"
 )
 
 func describe(name, help string, labels ...string) *prometheus.Desc {

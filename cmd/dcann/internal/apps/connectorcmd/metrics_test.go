@@ -14,13 +14,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/dcann/dcann/internal/apps/connector"
-	"github.com/dcann/dcann/internal/apps/connector/customers"
-	"github.com/dcann/dcann/internal/apps/connector/webhooks"
-	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/connector/webhooks"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // Once a webhook has failed for five minutes, the connector warns and sets a metric, but stays ready. Both clear when a retry

@@ -11,17 +11,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
-	"github.com/dcann/dcann/internal/apps/connector"
-	"github.com/dcann/dcann/internal/apps/connector/customers"
-	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 func newRestoreCommand(a *program.Session) *cobra.Command {

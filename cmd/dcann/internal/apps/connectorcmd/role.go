@@ -10,18 +10,17 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/internal/apps/connector"
-	"github.com/dcann/dcann/internal/apps/connector/login"
-	"github.com/dcann/dcann/internal/plumbing/caching"
-	"github.com/dcann/dcann/internal/plumbing/limit"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/apps/storage/postgres"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/gate/storage"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/storage/postgres"
 )
 
 const rowsFile = "connector.db"
@@ -95,7 +94,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 func serveAPI(ctx context.Context, env *server.Env, l net.Listener, api http.Handler) error {
 	var running service.Handlers
 	defer running.End()
-	api = env.Drain.Handler(caching.OffByDefault(api))
+	api = env.Drain.Handler(service.NoStoreByDefault(api))
 	s := service.HTTPServer(running.Guard(api), env.Log)
 	defer s.Close()
 

@@ -11,15 +11,15 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/connector/news"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
-	"github.com/dcann/dcann/internal/apps/connector"
-	"github.com/dcann/dcann/internal/apps/connector/customers"
-	"github.com/dcann/dcann/internal/apps/connector/login"
-	"github.com/dcann/dcann/internal/apps/connector/news"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/input"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/attestor/attest"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/apps/demo"
-	"github.com/dcann/dcann/internal/apps/protocols/attest"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 func newLoginCommand(s *program.Session) *cobra.Command {

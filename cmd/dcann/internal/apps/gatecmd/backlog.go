@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 )
 
 var (

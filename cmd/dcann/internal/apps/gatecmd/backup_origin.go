@@ -6,8 +6,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/owner"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/owner"
 )
 
 // originFile is the path at which a gate records its timeline, for backups of its journal while it is stopped. The journal's ID

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 func newCheckCommand(a *program.Session) *cobra.Command {

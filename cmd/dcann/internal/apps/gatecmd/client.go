@@ -15,10 +15,10 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -38,7 +38,7 @@ func (o *operator) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		if err == nil || time.Now().After(end) {
 			return conn, err
 		}
-		if !sleep.For(ctx, retryPause) {
+		if !timeutil.Sleep(ctx, retryPause) {
 			return nil, ctx.Err()
 		}
 	}

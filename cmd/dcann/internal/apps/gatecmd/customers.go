@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/table"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 func newCustomerCommand(a *program.Session) *cobra.Command {

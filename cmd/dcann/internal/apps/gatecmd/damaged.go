@@ -10,9 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 func newDamagedCommand(a *program.Session) *cobra.Command {

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 // erased is the answer to pathErase.

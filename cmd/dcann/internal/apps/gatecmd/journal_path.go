@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 )
 
 // This file keeps the revocation journal out of the data directory. A restored copy of that directory would roll back the

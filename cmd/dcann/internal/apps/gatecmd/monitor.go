@@ -16,11 +16,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 //go:embed openapi.yaml

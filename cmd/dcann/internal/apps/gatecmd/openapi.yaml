@@ -43,7 +43,7 @@ info:
     - If the gate runs with `--upstream`, the storage server behind it determines the media types of files and the format of
       listings.
 
-    The examples come from `dcann demo`. `FORMAT.md`, in the `internal/apps` directory of DCANN's source code, specifies grants
+    The examples come from `dcann demo`. `FORMAT.md`, in the `apps` directory of DCANN's source code, specifies grants
     and receipts. `registry/FORMAT.md` specifies disclosures.
 servers:
   - url: "{issuer}"
@@ -835,7 +835,7 @@ components:
           - {title: "503", enum: [unavailable, country-unreachable, passport-moving, paused]}
           - {title: "507", enum: [full]}
   # The examples are requests to `dcann demo` and its responses, unchanged.
-  # internal/repocheck validates them against their schemas, and verifies their signatures.
+  # scripts/repocheck validates them against their schemas, and verifies their signatures.
   examples:
     GateMetadata:
       summary: A gate's metadata

@@ -10,16 +10,16 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/apps/storage/bucket"
+	"github.com/dcann/dcann/apps/storage/dir"
+	"github.com/dcann/dcann/apps/storage/postgres"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/storage/bucket"
-	"github.com/dcann/dcann/resolver/gate/storage/dir"
-	"github.com/dcann/dcann/resolver/gate/storage/postgres"
-	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 // The names in the data directory.

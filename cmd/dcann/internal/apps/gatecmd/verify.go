@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // verify reads a backup to its end as a restore would, into stores that keep nothing.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/apps/offers"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/apps/holder"
-	"github.com/dcann/dcann/internal/apps/protocols/offers"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/skew"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry"
 )
 

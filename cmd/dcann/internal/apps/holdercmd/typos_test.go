@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/apps/protocols/compare"
-	"github.com/dcann/dcann/internal/apps/protocols/offers"
+	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/apps/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/dcann/dcann/internal/plumbing/outfile"
+	"github.com/dcann/dcann/internal/outfile"
 )
 
 // A file system may treat different names as equal: by case, by Unicode normalisation, or as a long and a short name. Each has

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/dcann/dcann/internal/plumbing/outfile"
+	"github.com/dcann/dcann/internal/outfile"
 )
 
 // caseless opens its files, whose names are in lower case, under any spelling.

@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/apps/holder/sheet"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
-	"github.com/dcann/dcann/internal/apps/holder"
-	"github.com/dcann/dcann/internal/apps/holder/sheet"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 )
 
 // NewWalletCommand returns dcann wallet.

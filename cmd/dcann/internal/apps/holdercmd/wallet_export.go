@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/holder/archive"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/apps/holder/archive"
-	"github.com/dcann/dcann/internal/plumbing/keyfile"
-	"github.com/dcann/dcann/internal/plumbing/outfile"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/outfile"
 )
 
 // exported is the result of dcann wallet export and import.

@@ -7,12 +7,12 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/apps/holder/sheet"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/apps/holder"
-	"github.com/dcann/dcann/internal/apps/holder/sheet"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 )
 
 // checkSheetFlags refuses the flags and arguments that do not go with --new-sheet and --lost-sheet.

@@ -6,10 +6,10 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/input"
 )
 
 // maxKeyFile is the size of the largest file of recipients or identities, in bytes.

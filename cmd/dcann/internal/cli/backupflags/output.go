@@ -12,11 +12,11 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/s3"
 )
 
 // Env returns the environment of a command's backup or restore.

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/input"
 )
 
 // Restore has the flags and the argument of a restore command.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // Install gives a complete command tree its help and its aliases.
@@ -60,7 +60,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 	}
 }
 
-// usage returns the part of a command's help that follows its description. internal/e2e/compat and scripts/release read
+// usage returns the part of a command's help that follows its description. scripts/e2e/compat and scripts/release read
 // the headings.
 func usage(c *cobra.Command) string {
 	var sections []string

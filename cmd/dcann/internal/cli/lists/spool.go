@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/table"
 )
 
 // spool keeps items in a temporary file, so that they can be read a second time. A list may come from a pipe, and may

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
-	"github.com/dcann/dcann/internal/plumbing/retrywindow"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/retrywindow"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -92,7 +92,7 @@ func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, 
 			again = true
 		}
 
-		if !again || !sleep.For(ctx, pause) {
+		if !again || !timeutil.Sleep(ctx, pause) {
 			p.noteResult(found)
 			return found, err
 		}

@@ -14,10 +14,10 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/retrywindow"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 )
 
 // Command completes the command that runs a server, and gives it the command systemd-unit.

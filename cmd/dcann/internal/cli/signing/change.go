@@ -5,13 +5,13 @@ import (
 	"errors"
 	"reflect"
 
-	"github.com/dcann/dcann/internal/core/walletdir/inventory"
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -172,7 +172,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 			s.Say("to be signed: %s", effect.Text)
 		}
 	}
-	if err := inventory.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
+	if err := walletdir.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}
 	return s.Did(map[string]string{"file": c.Unsigned},

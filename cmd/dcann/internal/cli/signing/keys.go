@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )

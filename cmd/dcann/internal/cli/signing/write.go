@@ -8,15 +8,14 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
-	"github.com/dcann/dcann/internal/core/walletdir/inventory"
-	"github.com/dcann/dcann/internal/core/walletdir/passports"
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -42,7 +41,7 @@ type Context struct {
 	Key      jws.PrivateKey
 	IssuedAt int64 // the time that the object must carry, in Unix seconds
 
-	Inventory *inventory.Inventory // of the record that is changed; only a Change sets it
+	Inventory *walletdir.Inventory // of the record that is changed; only a Change sets it
 	MoveLost  bool                 // the passport lives abroad, and this registry has lost its move; only a Change sets it
 
 	awaitZone func() error // nil if nothing is sent
@@ -107,7 +106,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	}
 
 	if err == nil {
-		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+		_ = walletdir.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	}
 	return l, result, err
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -262,7 +262,7 @@ func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int
 			return err
 		}
 
-		sleep.For(ctx, 250*time.Millisecond)
+		timeutil.Sleep(ctx, 250*time.Millisecond)
 	}
 }
 

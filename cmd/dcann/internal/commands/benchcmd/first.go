@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -81,7 +81,7 @@ func awaitFirst(ctx context.Context, target host, path string) error {
 			last = problemOf(status, conn.body)
 		}
 
-		if !sleep.For(ctx, 2*time.Millisecond) {
+		if !timeutil.Sleep(ctx, 2*time.Millisecond) {
 			return &registry.Error{Kind: registry.Unavailable, Detail: "no answer in time; the last: " + last}
 		}
 	}

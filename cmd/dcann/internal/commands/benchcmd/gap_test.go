@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // longest finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the

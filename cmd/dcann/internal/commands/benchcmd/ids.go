@@ -7,7 +7,7 @@ import (
 	"os"
 	"sort"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 

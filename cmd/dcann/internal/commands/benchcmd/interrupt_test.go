@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // A signal ends the context of a command. Each of these would otherwise go on for an hour, or until its request times out.

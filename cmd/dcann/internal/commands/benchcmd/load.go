@@ -14,7 +14,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -115,7 +115,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	for k := 0; ctx.Err() == nil; k++ {
 		turn := i + k*l.conns
 		if length > 0 && l.dueAfter(turn) >= length {
-			sleep.For(ctx, length-time.Since(start)) // the reported rate is that of the whole schedule
+			timeutil.Sleep(ctx, length-time.Since(start)) // the reported rate is that of the whole schedule
 			break
 		}
 
@@ -181,7 +181,7 @@ func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time
 		return due
 	}
 
-	sleep.For(ctx, due.Sub(now))
+	timeutil.Sleep(ctx, due.Sub(now))
 	return time.Now()
 }
 

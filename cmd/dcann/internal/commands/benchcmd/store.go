@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/node/state"
 )
 
 // storeReport describes the state on the disk of a stopped node. Its sizes do not include the Raft log.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/node/state"
 )
 
 func TestStorePrintsTheTimeOfACompaction(t *testing.T) {

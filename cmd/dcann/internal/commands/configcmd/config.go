@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 )
 
 // NewCommand returns dcann config. A file that fits several kinds equally is taken for the first.

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -56,7 +56,7 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 			return remaining, err
 		}
 
-		if !sleep.For(ctx, operatorPause) {
+		if !timeutil.Sleep(ctx, operatorPause) {
 			return nil, err
 		}
 	}

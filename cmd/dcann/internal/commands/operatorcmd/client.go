@@ -17,12 +17,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -178,7 +178,7 @@ func (o *admin) ask(ctx context.Context, method, path string, body []byte) (*htt
 		if o.app.Now().Add(pause).After(deadline) {
 			return nil, err
 		}
-		if !sleep.For(ctx, pause) {
+		if !timeutil.Sleep(ctx, pause) {
 			return nil, err
 		}
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
-	"github.com/dcann/dcann/node/notary"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -109,7 +109,7 @@ func (i *countryInit) run(s *program.Session) error {
 	}
 
 	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
-	if notary.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
+	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
 		return program.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
 	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // serverSettings is the template of a server's files, but for the node's, under their paths on that server.

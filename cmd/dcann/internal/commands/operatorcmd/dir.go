@@ -14,18 +14,18 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/keyfile"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/owner"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/files"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -56,7 +56,7 @@ func (d clusterDir) logKey() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return notary.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public)
+	return logsigner.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public)
 }
 
 // publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
@@ -73,7 +73,7 @@ func (d clusterDir) publishedTrust() []byte {
 }
 
 func (l layout) founder(name string) bool {
-	return slices.ContainsFunc(l.Founders, func(p calls.Peer) bool { return p.Name == name })
+	return slices.ContainsFunc(l.Founders, func(p peerrpc.Peer) bool { return p.Name == name })
 }
 
 // secrets names the files that must never be copied to a node.
@@ -274,7 +274,7 @@ func (d *clusterDir) takeCheckpointKey(members []member) error {
 }
 
 // peerTexts returns each node as NAME=HOST:PORT, sorted.
-func peerTexts(nodes []calls.Peer) (texts []string) {
+func peerTexts(nodes []peerrpc.Peer) (texts []string) {
 	for _, p := range nodes {
 		texts = append(texts, p.Name+"="+p.Address)
 	}
@@ -282,7 +282,7 @@ func peerTexts(nodes []calls.Peer) (texts []string) {
 	return texts
 }
 
-func peerList(nodes []calls.Peer) string { return strings.Join(peerTexts(nodes), ",") }
+func peerList(nodes []peerrpc.Peer) string { return strings.Join(peerTexts(nodes), ",") }
 
 // addNodes adds directories for more nodes.
 func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFlags) error {
@@ -365,7 +365,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 
 	for name, content := range tree {
 		path := filepath.Join(tmp, name)
-		if err := files.MakeDir(vfs.Default, filepath.Dir(path)); err != nil {
+		if err := vfsutil.MakeDir(vfs.Default, filepath.Dir(path)); err != nil {
 			return err
 		}
 		mode := fs.FileMode(0o644)
@@ -380,7 +380,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // dir may exist if it is empty
 		return err
 	}
-	return files.Rename(tmp, dir)
+	return vfsutil.Rename(tmp, dir)
 }
 
 // replaceFile writes a file, completely or not at all. If it replaces one, the new file gets that file's owner and group,
@@ -401,7 +401,7 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 			return fmt.Errorf("cannot give the new %s to the owner of the old one: %w: run this as that user, or as root", path, err)
 		}
 	}
-	return files.Rename(written, path)
+	return vfsutil.Rename(written, path)
 }
 
 // keepAccess lets the readers of the file old read path. Other users get no more than mode gives them.

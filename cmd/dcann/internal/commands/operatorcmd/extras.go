@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -126,7 +126,7 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
-		err = notary.CheckWitnesses(trust, d.LogHost)
+		err = logsigner.CheckWitnesses(trust, d.LogHost)
 	}
 	return text, err
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 )
 
 // listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -144,7 +144,7 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 // foundDir writes the directory of a new registry.
 func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plannedNode) error {
 	d := newClusterDir(layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost})
-	if err := notary.CheckHost(d.LogHost); err != nil {
+	if err := logsigner.CheckHost(d.LogHost); err != nil {
 		return program.Usage(err)
 	}
 	warnOfLoopback(a, plan)
@@ -216,11 +216,11 @@ func parsePlan(nodes, replicas []string) ([]plannedNode, error) {
 }
 
 // founders returns the founding members of a plan. Replicas join later.
-func founders(plan []plannedNode) []calls.Peer {
-	var list []calls.Peer
+func founders(plan []plannedNode) []peerrpc.Peer {
+	var list []peerrpc.Peer
 	for _, n := range plan {
 		if !n.Replica {
-			list = append(list, calls.Peer{Name: n.Name, Address: n.Address})
+			list = append(list, peerrpc.Peer{Name: n.Name, Address: n.Address})
 		}
 	}
 	return list

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -81,7 +81,7 @@ const joinPoll = 2 * time.Second
 
 // tellJoin reports the progress of a node that joins, until ctx is done.
 func (op *admin) tellJoin(ctx context.Context, name string) {
-	for sleep.For(ctx, joinPoll) {
+	for timeutil.Sleep(ctx, joinPoll) {
 		var o wire.Overview
 		if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
 			continue

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -235,7 +235,7 @@ revoke, raise an epoch or sign a policy.`,
 
 // writeNew writes a new file. It refuses to replace an existing one.
 func writeNew(path string, content []byte, mode fs.FileMode) error {
-	err := files.Create(path, content, mode)
+	err := vfsutil.Create(path, content, mode)
 	if errors.Is(err, fs.ErrExist) {
 		return program.Usagef("%s exists: choose a new file name", path)
 	}

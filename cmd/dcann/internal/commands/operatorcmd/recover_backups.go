@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/backups/replay"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/restore"
 )
 
 // compareWithBackups refuses a recovery that would drop writes which are backed up.
@@ -68,8 +68,8 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 // timelineAhead looks for files with entries that the survivor lacks. As in Raft, a higher term counts even with a lower index.
 // It passes over the timelines that the survivor's own has replaced or outlived.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
-	own := replay.PresentTimeline(survivor.Incarnations)
-	lineage := replay.Lineage(survivor.Incarnations)
+	own := restore.PresentTimeline(survivor.Incarnations)
+	lineage := restore.Lineage(survivor.Incarnations)
 
 	for _, t := range slices.Backward(timelines) {
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)

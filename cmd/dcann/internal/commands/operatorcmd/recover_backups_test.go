@@ -7,18 +7,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/backups/replay"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/node/restore"
+	"github.com/dcann/dcann/node/state"
 )
 
 // The survivor is at index 50 of term 7, and was restored once.
 func TestRecoveryIsComparedWithBackups(t *testing.T) {
 	survivor := node.Survivor{Country: "xa", Index: 50, Term: 7,
 		Incarnations: state.Incarnations{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}
-	lineage := replay.Lineage(survivor.Incarnations)
+	lineage := restore.Lineage(survivor.Incarnations)
 	names := strings.NewReplacer("PARENT", lineage[0], "OWN", lineage[1], "OTHER", "0123456789ab",
 		"EARLIER", "20260101T000000Z", "LATER", "20260103T000000Z")
 

@@ -10,16 +10,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/backups/replay"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/restore"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 type restoreOptions struct {
@@ -28,7 +28,7 @@ type restoreOptions struct {
 	changes    []string
 	noChanges  bool
 	unverified bool
-	trust      replay.Trust
+	trust      restore.Trust
 }
 
 // NewRestoreCommand returns dcann restore.
@@ -81,7 +81,7 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 		return err
 	case o.PlanOnly:
 		a.Say("a plan checks no signature. To check the last checkpoint's key too, run a test restore (--rehearse)")
-		r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes}
+		r := restore.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes}
 		return r.PrintPlan(c.Context())
 	case o.Rehearsing:
 		return rehearse(c.Context(), a, o, config)
@@ -146,10 +146,10 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 }
 
 // restore puts a backup, and the changes that follow it, into the data directory of config.
-func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (replay.Result, error) {
+func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (restore.Result, error) {
 	unpacking := a.Progress("restore")
 	replaying := a.Progress("change files")
-	r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
+	r := restore.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
 		Progress: replaying.Count}
 	r.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
@@ -166,7 +166,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 }
 
 // sayReach says up to when the restored state has the registry's writes.
-func (o *restoreOptions) sayReach(a *program.Session, done replay.Result) {
+func (o *restoreOptions) sayReach(a *program.Session, done restore.Result) {
 	if done.Files == 0 {
 		warnOfStale(a, done.Backup)
 	}

@@ -13,25 +13,25 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
-	"github.com/dcann/dcann/internal/backups/replay"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/restore"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 )
 
 // trustOf returns what a restore demands with a node's settings, which may be zero. The sources that need the network or a
 // passphrase come last.
-func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (replay.Trust, error) {
-	trust := replay.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", Test: o.Rehearsing, Unverified: o.unverified}
+func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restore.Trust, error) {
+	trust := restore.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", Test: o.Rehearsing, Unverified: o.unverified}
 	if a.TrustFile != "" {
 		keys, err := readLogKeys(a.TrustFile)
 		if err != nil {
 			return trust, program.Usagef("--trust: %w", err)
 		}
-		trust.Keys = append(trust.Keys, replay.LogKeys(keys))
+		trust.Keys = append(trust.Keys, restore.LogKeys(keys))
 	}
 
 	keyFile := config.CheckpointKey
@@ -62,7 +62,7 @@ func readLogKeys(value string) (keys []string, _ error) {
 }
 
 // ownKey is the source of the node's checkpoint key. It has none for a sealed key that read leaves sealed.
-func ownKey(path string, read func(string) (program.KeyFile, error)) replay.KeySource {
+func ownKey(path string, read func(string) (program.KeyFile, error)) restore.KeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		if path == "" {
 			return nil, nil
@@ -75,7 +75,7 @@ func ownKey(path string, read func(string) (program.KeyFile, error)) replay.KeyS
 	}
 }
 
-func policyKeys(path string) replay.KeySource {
+func policyKeys(path string) restore.KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		text, err := input.Statement(path)
 		if path == "" || errors.Is(err, fs.ErrNotExist) { // a node with data needs no first policy
@@ -89,16 +89,16 @@ func policyKeys(path string) replay.KeySource {
 		if err != nil {
 			return nil, fmt.Errorf("policy %s: %w", path, err)
 		}
-		return replay.PolicyKeys(first)(ctx, restored)
+		return restore.PolicyKeys(first)(ctx, restored)
 	}
 }
 
-func zoneKeys(config node.Config) replay.KeySource {
+func zoneKeys(config node.Config) restore.KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys, err := node.ZoneLogKeys(ctx, config, restored.Policy().Country)
 		if err != nil {
 			return nil, fmt.Errorf("the root zone: %w", err)
 		}
-		return replay.LogKeys(keys)(ctx, restored)
+		return restore.LogKeys(keys)(ctx, restored)
 	}
 }

@@ -14,12 +14,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/internal/plumbing/outfile"
-	"github.com/dcann/dcann/internal/plumbing/owner"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/internal/server/process"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/outfile"
+	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -123,7 +123,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 }
 
 // findVoters returns the voters of --node, or else those that the leader knows. With --node, cluster is empty.
-func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []calls.Peer, cluster wire.Overview, err error) {
+func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []peerrpc.Peer, cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {
 		if len(u.voters) == 0 {
 			return nil, cluster, program.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
@@ -158,14 +158,14 @@ func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters 
 }
 
 // votersOf returns the voters in an overview. The error's kind is Unavailable if they may be outdated, or are about to change.
-func votersOf(o wire.Overview) (voters []calls.Peer, _ error) {
+func votersOf(o wire.Overview) (voters []peerrpc.Peer, _ error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err
 	}
 
 	for _, n := range o.Nodes {
 		if n.Voter {
-			voters = append(voters, calls.Peer{Name: n.Name, Address: n.Address})
+			voters = append(voters, peerrpc.Peer{Name: n.Name, Address: n.Address})
 		} else if n.Heard != nil && !n.Replica {
 			return nil, registry.Errorf(registry.Unavailable, "node %s is still joining", n.Name)
 		}
@@ -175,9 +175,9 @@ func votersOf(o wire.Overview) (voters []calls.Peer, _ error) {
 
 // checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a
 // moved voter's old address until it restarts. And a voter that comes back with an empty disk has no vote at first.
-func checkListed(listed []calls.Peer, members []wire.NodeStatus) error {
+func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	for _, member := range members {
-		i := slices.IndexFunc(listed, func(p calls.Peer) bool { return p.Name == member.Name })
+		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })
 		if i < 0 {
 			continue
 		}
@@ -195,7 +195,7 @@ func checkListed(listed []calls.Peer, members []wire.NodeStatus) error {
 }
 
 // withVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
-func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
+func withVoters(path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := nodeconfig.ReadConfig(path)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
@@ -212,7 +212,7 @@ func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text [
 
 	// A node that leaves the list may have had its own address only there.
 	var lines []string
-	listed := slices.ContainsFunc(voters, func(p calls.Peer) bool { return p.Name == before.Name })
+	listed := slices.ContainsFunc(voters, func(p peerrpc.Peer) bool { return p.Name == before.Name })
 	if own := nodeconfig.OwnAddress(before); !listed && before.NodeAddress == "" && own != before.NodeListen {
 		lines = append(lines, fmt.Sprintf("node-address: %q", own))
 	}

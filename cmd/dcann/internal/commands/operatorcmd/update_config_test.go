@@ -3,14 +3,14 @@ package operatorcmd
 import (
 	"testing"
 
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // update-config must not overwrite a node's list of voters while the cluster may lag behind that list.
 func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
 	// listed is what the node's file says, and member is what the leader reports.
-	listed := []calls.Peer{{Name: "n1", Address: "new:7500"}}
+	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {
 		member  wire.NodeStatus
 		refused bool

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -75,7 +75,7 @@ func (o *admin) level(ctx context.Context) (seen wire.Overview, level uint32, li
 		if err == nil || time.Now().After(end) {
 			return seen, level, limit, err
 		}
-		if !sleep.For(ctx, 100*time.Millisecond) {
+		if !timeutil.Sleep(ctx, 100*time.Millisecond) {
 			return seen, 0, "", ctx.Err()
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"text/template"
 
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -16,7 +16,7 @@ import (
 type layout struct {
 	Dir      string // absolute
 	Country  registry.Country
-	Founders []calls.Peer
+	Founders []peerrpc.Peer
 	LogHost  string // empty if the nodes have no checkpoint key
 }
 
@@ -108,7 +108,7 @@ func (l layout) yaml(n plannedNode) ([]byte, error) {
 	err := nodeYAML.Execute(&text, map[string]any{
 		"Node": n, "Country": l.Country, "Founders": l.Founders, "Trial": l.isTrial(n),
 		"Signs": l.signs(n), "CheckpointKey": node.CheckpointKeyFile, "LogHost": l.LogHost,
-		"Founder": slices.ContainsFunc(l.Founders, func(p calls.Peer) bool { return p.Name == n.Name }),
+		"Founder": slices.ContainsFunc(l.Founders, func(p peerrpc.Peer) bool { return p.Name == n.Name }),
 		"File":    nodeFile, "Data": nodeDataDir, "Policy": nodePolicyFile, "Cert": nodeCertFile, "Key": nodeKeyFile, "CA": nodeCAFile,
 	})
 	return text.Bytes(), err

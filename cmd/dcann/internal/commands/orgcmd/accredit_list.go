@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
-	"github.com/dcann/dcann/internal/core/accreditation"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 )
 
 // applicant is a row of a list for dcann org accredit.

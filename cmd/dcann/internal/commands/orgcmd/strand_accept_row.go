@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/plumbing/table"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -61,7 +61,7 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 		if limited == nil || limited.Kind != registry.Quota || strandLimit(err) != nil || time.Now().After(end) {
 			return done, err
 		}
-		if !sleep.For(ctx, min(max(limited.RetryAfter, time.Second), longestQuota)) {
+		if !timeutil.Sleep(ctx, min(max(limited.RetryAfter, time.Second), longestQuota)) {
 			return done, ctx.Err()
 		}
 	}

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 
-	"github.com/dcann/dcann/internal/core/protocols/acceptance"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 )
 
 // acceptanceSender sends statements to the registries of their passports. It is safe for concurrent use.
-type acceptanceSender struct{ acceptance.Sender }
+type acceptanceSender struct{ client.AcceptanceSender }
 
 // submit sends a statement. If the registry does not know the provider, it gets the provider's bundle too (DESIGN 14).
 func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {

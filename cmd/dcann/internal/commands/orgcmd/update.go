@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/core/accreditation"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/core/walletdir/passports"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/registry/walletdir"
 )
 
 func newListCommand(s *program.Session) *cobra.Command {
@@ -33,7 +33,7 @@ func runList(s *program.Session) error {
 	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	list, damage := passports.List(s.Wallet)
+	list, damage := walletdir.ListPassports(s.Wallet)
 	for _, p := range list {
 		p.Registry = outbound.Redact(p.Registry)
 	}
@@ -43,7 +43,7 @@ func runList(s *program.Session) error {
 	return cmp.Or(s.Show(list, func(w io.Writer) { writePassports(w, list) }), damage)
 }
 
-func writePassports(w io.Writer, list []*passports.Passport) {
+func writePassports(w io.Writer, list []*walletdir.Passport) {
 	rows := [][]string{{"PASSPORT", "STATUS", "CHANGED", "KEYS", "STRANDS", "REGISTRY"}}
 	for _, p := range list {
 		id := string(p.ID)

@@ -11,11 +11,11 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
-	"github.com/dcann/dcann/internal/core/walletdir/inventory"
-	"github.com/dcann/dcann/internal/plumbing/skew"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
 )
 
 type recoverOptions struct {
@@ -109,7 +109,7 @@ func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, 
 }
 
 // onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
-func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.OpID, error) {
+func onlyUndoable(inv *walletdir.Inventory, able []registry.Standing) (registry.OpID, error) {
 	switch len(able) {
 	case 0:
 		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: "+
@@ -131,7 +131,7 @@ func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
 // rotation.
-func explainRecovery(session *program.Session, inv *inventory.Inventory, d *wallet.Draft) {
+func explainRecovery(session *program.Session, inv *walletdir.Inventory, d *wallet.Draft) {
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {

@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
-	"github.com/dcann/dcann/internal/core/accreditation"
-	"github.com/dcann/dcann/internal/core/walletdir/inventory"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/walletdir"
 )
 
 type signOptions struct {
@@ -102,14 +102,14 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return program.Usagef("--out: %w", err)
 	}
 
-	text, err := program.ReadText(opts.file, inventory.MaxUnsigned)
+	text, err := program.ReadText(opts.file, walletdir.MaxUnsigned)
 	if err != nil {
 		return err
 	}
 	if accreditation.IsFile(text) {
 		return signDecisions(ctx, opts, text)
 	}
-	u, err := inventory.ParseUnsigned(opts.file, text)
+	u, err := walletdir.ParseUnsigned(opts.file, text)
 	if err != nil {
 		return program.ConfigError(err)
 	}
@@ -119,7 +119,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if inventory.Retires(u.Draft.Content) { // it cannot be sent before its time, so leave room for an early arrival
+	if walletdir.Retires(u.Draft.Content) { // it cannot be sent before its time, so leave room for an early arrival
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
 	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // a wrong key fails without a prompt
@@ -146,7 +146,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 }
 
 // writeSigned writes an operation to the file out, or to standard output, and says when to send it.
-func writeSigned(s *program.Session, op *registry.Operation, u inventory.Unsigned, out string) error {
+func writeSigned(s *program.Session, op *registry.Operation, u walletdir.Unsigned, out string) error {
 	from, until := operationSendingTime(op, u.Policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
@@ -201,7 +201,7 @@ func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
 // operationSendingTime is sendingTime for an operation.
 func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
 	from, until = sendingTime(op.Iat, p)
-	if inventory.Retires(op.Content) {
+	if walletdir.Retires(op.Content) {
 		from = time.Unix(op.Iat, 0).UTC()
 	}
 	return from, until

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/input"
 )
 
 // maxOperationFile is far more bytes than the file of one signed operation has, in any encoding and layout.

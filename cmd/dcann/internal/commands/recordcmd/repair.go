@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
-	"github.com/dcann/dcann/internal/core/walletdir/inventory"
-	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -118,7 +118,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil
 	}
-	return inventory.RevivedSheet(t.Answer.Record(id).History(), s.Wallet)
+	return walletdir.RevivedSheet(t.Answer.Record(id).History(), s.Wallet)
 }
 
 // signAgain sends the next operation of a repair.

@@ -3,9 +3,9 @@ package servecmd
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 )
 
 // Node describes the file of dcann serve, for dcann config check.

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 )
 
 // NewUnitCommand returns dcann systemd-unit.

@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/readiness"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -150,7 +150,7 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key, err := notary.VerifierKey(origin, public)
+	key, err := logsigner.VerifierKey(origin, public)
 	return key, program.ConfigError(err)
 }
 

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )

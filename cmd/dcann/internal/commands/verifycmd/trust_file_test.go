@@ -5,11 +5,11 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 )
 
 func newLogKey(origin string) string {
-	return rogue.Must(notary.VerifierKey(origin, testkit.Key().Public()))
+	return rogue.Must(logsigner.VerifierKey(origin, testkit.Key().Public()))
 }
 
 func TestNewTrustFileReplacesOnlyItsCountrysLogs(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"

@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -114,7 +114,7 @@ func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Pr
 		if opts.every > 0 {
 			pause = opts.every - time.Since(began)
 		}
-		sleep.For(ctx, pause)
+		timeutil.Sleep(ctx, pause)
 		if p != nil {
 			p.Waited.Clear()
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
-	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 )
 
 // This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:

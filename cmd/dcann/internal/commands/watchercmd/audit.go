@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/node/auditor"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/federation/auditor"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
@@ -242,7 +242,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			a.Session.Say("%s", a.report())
 		}
 
-		if !sleep.For(ctx, pollEvery) {
+		if !timeutil.Sleep(ctx, pollEvery) {
 			return nil
 		}
 	}

@@ -5,13 +5,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/core/audit/auditstore"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/server/process"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/registry/proof"
 )
 

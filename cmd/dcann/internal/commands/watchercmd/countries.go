@@ -11,10 +11,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/core/trust/zonewatch"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/registry/proof"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/node/auditor"
+	"github.com/dcann/dcann/federation/auditor"
 	"github.com/dcann/dcann/registry/proof"
 )
 

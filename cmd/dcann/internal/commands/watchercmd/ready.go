@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/node/auditor"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/federation/auditor"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/node/auditor"
+	"github.com/dcann/dcann/federation/auditor"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/registry/proof"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
 

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/program/render"
 )
 
 // showProposal prints what p changes in the zone base, and who must still sign. base is nil for the first proposal.

@@ -13,12 +13,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -111,7 +111,7 @@ func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]end
 		// Nodes that have stopped responding confirm nothing.
 		unconfirmed = cmp.Or(unconfirmed, earlier)
 		earlier = unconfirmed
-		if !sleep.For(ctx, retryPause) {
+		if !timeutil.Sleep(ctx, retryPause) {
 			return nil, unconfirmed
 		}
 		if time.Now().Before(deadline) {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -93,7 +93,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 	if err != nil {
 		return "", "", err
 	}
-	logKey, _ = notary.VerifierKey(origin, public)
+	logKey, _ = logsigner.VerifierKey(origin, public)
 	return key, logKey, nil
 }
 

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -48,7 +48,7 @@ func addKeys(ctx context.Context, s *program.Session, entry *board.Entry, dir st
 	if err != nil {
 		return err
 	}
-	entry.Logs[0].Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
+	entry.Logs[0].Key, err = logsigner.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
 	return err
 }
 

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -153,7 +153,7 @@ func (c *changes) propose(base *federation.Zone) error {
 
 	text, err := p.JSON()
 	if err == nil {
-		err = files.Create(c.out, text, 0o644)
+		err = vfsutil.Create(c.out, text, 0o644)
 	}
 	if err != nil {
 		return program.Usagef("--out: %w", err)

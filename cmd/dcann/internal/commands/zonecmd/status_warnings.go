@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -149,7 +149,7 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 			"and this proposal is for version %d. Get the newest files of the zone; or, "+
 			"if the other proposal was abandoned and will never be published, add --instead", note, version, p.Version)
 	}
-	if err := files.Replace(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
+	if err := vfsutil.Replace(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
 		s.Say("WARNING: cannot save the note that you have signed version %d, so keep your own record of it: %v", p.Version, err)
 	}
 
@@ -157,7 +157,7 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 	if err != nil {
 		return err
 	}
-	return program.ConfigError(files.Replace(path, text, 0o644))
+	return program.ConfigError(vfsutil.Replace(path, text, 0o644))
 }
 
 func newPublishCommand(s *program.Session) *cobra.Command {

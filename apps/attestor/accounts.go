@@ -1,0 +1,143 @@
+package attestor
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+)
+
+// format is the file's format version, which is stored in metaBucket. linksBucket maps the SHA-256 of each
+// account's sub to a Link in JSON.
+const format = 1
+
+var metaBucket, linksBucket, formatKey = []byte("meta"), []byte("links"), []byte("format")
+
+// Link records which passport an account is linked to.
+type Link struct {
+	Passport registry.ID `json:"passport"`
+	Until    int64       `json:"until"` // when its last attestation expires, in seconds since 1970
+}
+
+// Accounts stores the one passport that each account is currently linked to. It is safe for concurrent use.
+type Accounts struct{ db *bolt.DB }
+
+// OpenAccounts opens or creates the file.
+func OpenAccounts(path string) (*Accounts, error) {
+	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second})
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", path, err)
+	}
+
+	err = db.Update(func(tx *bolt.Tx) error {
+		meta, err := tx.CreateBucketIfNotExists(metaBucket)
+		if err != nil {
+			return err
+		}
+		version, _ := strconv.Atoi(string(meta.Get(formatKey))) // 0 in a new file
+		if err := formatversion.Check(path, version, format); err != nil {
+			return err
+		}
+		if _, err := tx.CreateBucketIfNotExists(linksBucket); err != nil {
+			return err
+		}
+		return meta.Put(formatKey, []byte(strconv.Itoa(format)))
+	})
+	if err != nil {
+		_ = db.Close() // the first error is more useful
+		return nil, err
+	}
+	return &Accounts{db}, nil
+}
+
+// Close closes the file.
+func (a *Accounts) Close() error { return a.db.Close() }
+
+func keyOf(account string) []byte {
+	sum := sha256.Sum256([]byte(account))
+	return sum[:]
+}
+
+// link durably links the account to want. If the account has an unexpired link to another passport, link changes
+// nothing and returns that link. The exception is a link to the passport named by the parameter gone: that link is
+// overwritten even if it has not expired.
+func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Time) (other Link, err error) {
+	err = a.db.Update(func(tx *bolt.Tx) error {
+		links := tx.Bucket(linksBucket)
+		old := Link{}
+		if text := links.Get(keyOf(account)); text != nil {
+			if err := json.Unmarshal(text, &old); err != nil {
+				return err
+			}
+		}
+
+		switch {
+		case old.Passport == want.Passport:
+			want.Until = max(want.Until, old.Until)
+		case old.Until > now.Unix() && old.Passport != gone:
+			other = old
+			return nil
+		}
+
+		text, err := json.Marshal(want)
+		if err != nil {
+			return err
+		}
+		return links.Put(keyOf(account), text)
+	})
+	return other, err
+}
+
+// Release unlinks one account, given by its sub at the identity provider, or all accounts of a passport. It returns
+// the removed links.
+func (a *Accounts) Release(accountOrPassport string) ([]Link, error) {
+	key := keyOf(accountOrPassport)
+	return a.remove(func(k []byte, l Link) bool { return slices.Equal(k, key) || string(l.Passport) == accountOrPassport })
+}
+
+func (a *Accounts) sweep(now time.Time) error {
+	_, err := a.remove(func(_ []byte, l Link) bool { return l.Until <= now.Unix() })
+	return err
+}
+
+// remove deletes the matching links. It searches in a read-only transaction, so that the search does not block logins.
+func (a *Accounts) remove(match func(key []byte, l Link) bool) (removed []Link, err error) {
+	var keys [][]byte
+	matches := func(key, text []byte) (l Link, ok bool) {
+		ok = json.Unmarshal(text, &l) == nil && match(key, l)
+		return l, ok
+	}
+
+	err = a.db.View(func(tx *bolt.Tx) error {
+		return tx.Bucket(linksBucket).ForEach(func(key, text []byte) error {
+			if _, ok := matches(key, text); ok {
+				keys = append(keys, slices.Clone(key))
+			}
+			return nil
+		})
+	})
+	if err != nil || keys == nil {
+		return nil, err
+	}
+
+	err = a.db.Update(func(tx *bolt.Tx) error {
+		links := tx.Bucket(linksBucket)
+		for _, key := range keys {
+			if l, ok := matches(key, links.Get(key)); ok { // check again, because a login may have renewed the link since the search
+				if err := links.Delete(key); err != nil {
+					return err
+				}
+				removed = append(removed, l)
+			}
+		}
+		return nil
+	})
+	return removed, err
+}

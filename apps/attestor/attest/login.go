@@ -1,0 +1,190 @@
+package attest
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Attestor is the server of one attestor, as a wallet calls it.
+type Attestor struct {
+	Kinds []grant.LinkKind // that it attests; at least one
+
+	origin    string
+	transport http.RoundTripper
+	ahead     time.Duration // how far its clock is ahead of ours
+}
+
+// Discover returns the server on the domain in an attestor's proved record. The attestor has chosen the address, so
+// transport should be guarded. No redirect is ever followed. The error's kind is NotFound or Unavailable.
+func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Attestor, error) {
+	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
+		"ask that attestor to send you the link as a file", id, domain)
+	if domain == "" {
+		return nil, none
+	}
+
+	a := &Attestor{origin: Origin(domain), transport: transport}
+	var m Metadata
+	answer, err := a.call(ctx, PathMetadata, nil, &m)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, vct := range m.Scopes {
+		if kind, err := grant.ParseLinkKind(vct); err == nil { // a later release may have more kinds
+			a.Kinds = append(a.Kinds, kind)
+		}
+	}
+	if m.Attestor != id || m.Issuer != a.origin+PathIssuer || a.Kinds == nil {
+		return nil, none
+	}
+
+	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
+		a.ahead = time.Until(date)
+	}
+	return a, nil
+}
+
+// call gets a path, or posts a form to it, and decodes the answer if that is JSON.
+func (a *Attestor) call(ctx context.Context, path string, form url.Values, into any) (*http.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, a.origin+path, strings.NewReader(form.Encode()))
+	if err != nil {
+		return nil, err
+	}
+	if form != nil {
+		r.Method = http.MethodPost
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+
+	answer, err := a.transport.RoundTrip(r)
+	if err != nil {
+		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s does not answer: %.300q", a.origin, err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode >= 500 || answer.StatusCode == http.StatusTooManyRequests {
+		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s is unavailable: status %d",
+			a.origin, answer.StatusCode)
+	}
+	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // the caller misses what it needs
+	return answer, nil
+}
+
+// Login is one login at an attestor.
+type Login struct {
+	URL string // to open in the browser
+
+	attestor                  *Attestor
+	redirect, state, verifier string
+}
+
+// Begin begins a login, which ends when the browser comes to redirect.
+func (a *Attestor) Begin(passport registry.ID, kind grant.LinkKind, redirect string) *Login {
+	l := &Login{attestor: a, redirect: redirect, state: rand.Text(), verifier: oauth2.GenerateVerifier()}
+	config := oauth2.Config{ClientID: string(passport), RedirectURL: redirect, Scopes: []string{kind.VCT()},
+		Endpoint: oauth2.Endpoint{AuthURL: a.origin + PathAuthorize}}
+	l.URL = config.AuthCodeURL(l.state, oauth2.S256ChallengeOption(l.verifier))
+	return l
+}
+
+func (l *Login) owns(answer url.Values) bool {
+	return subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(l.state)) == 1
+}
+
+// Finish takes the query with which the browser has come back, and returns the attestation, which is not verified yet.
+// by is an auth key of the passport. The error is AccountLinked, or of kind Forbidden or Unavailable.
+func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) (*grant.Attestation, error) {
+	a := l.attestor
+	switch {
+	case !l.owns(answer) || answer.Get("iss") != a.origin+PathIssuer:
+		return nil, registry.Errorf(registry.Forbidden, "the login callback belongs to a different login or attestor")
+	case answer.Has("error"):
+		return nil, registry.Errorf(registry.Forbidden, "the login has failed: %.300q",
+			cmp.Or(answer.Get("error_description"), answer.Get("error")))
+	}
+
+	assertion, err := grant.Assert(by, a.origin+PathIssuer, time.Now().Add(a.ahead))
+	if err != nil {
+		return nil, err
+	}
+	var got Answer
+	_, err = a.call(ctx, PathToken, url.Values{"grant_type": {"authorization_code"}, "code": {answer.Get("code")},
+		"redirect_uri": {l.redirect}, "code_verifier": {l.verifier}, "client_id": {string(by.ID)},
+		"client_assertion_type": {vault.AssertionType}, "client_assertion": {assertion}}, &got)
+	switch {
+	case err != nil:
+		return nil, err
+	case got.Reason == AccountLinked:
+		return nil, grant.Errorf(AccountLinked, "the attestor refuses: %.400q", got.Description)
+	case got.Attestation == "":
+		return nil, registry.Errorf(registry.Forbidden, "the attestor did not issue an identity link: %.400q",
+			cmp.Or(got.Description, got.Error))
+	}
+
+	attestation, err := grant.ParseAttestation(got.Attestation)
+	if err != nil {
+		return nil, registry.Errorf(registry.Forbidden, "the attestor sent a malformed identity link: %v", err)
+	}
+	return attestation, nil
+}
+
+// LogIn leads a login whose browser runs on this machine (RFC 8252). It gives open the URL for the browser, and waits
+// until that has come back or ctx is done. The errors are those of Finish, and the cause of ctx.
+func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
+	open func(url string)) (*grant.Attestation, error) {
+	listener, err := service.ListenTCP("127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	l := a.Begin(by.ID, kind, "http://"+listener.Addr().String()+"/")
+
+	answers := make(chan url.Values, 1)
+	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		if !l.owns(r.URL.Query()) { // any page can send the browser here
+			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
+			return
+		}
+		fmt.Fprintln(w, "You can close this page. dcann tells the result in your terminal.")
+		select {
+		case answers <- r.URL.Query():
+		default:
+		}
+	})}
+
+	served := make(chan error)
+	go func() { served <- server.Serve(listener) }()
+	defer func() {
+		grace, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		_ = server.Shutdown(grace)
+		_ = server.Close()
+		<-served
+	}()
+
+	open(l.URL)
+	select {
+	case answer := <-answers:
+		return l.Finish(ctx, answer, by)
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}

@@ -1,0 +1,209 @@
+// Package coalition is the server for a peer comparison (DESIGN 16.3). It serves an offer and its questions, and tracks
+// who has accepted. Once per period, it reads the members' answers through their gates, and publishes the counts with
+// added noise.
+//
+// It stores grant IDs and the newest table. Answers, passports and exact counts exist only in memory during
+// a count. Start reading at publish.go.
+package coalition
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Config has the settings of a Coalition. All are required.
+type Config struct {
+	Signer    grant.Signer
+	Company   *company.Company // must use Signer
+	Resolver  *resolver.Resolver
+	Rows      storage.Rows
+	Marker    string // the path of the file that records the published periods; it is never restored from a backup
+	Questions *compare.Questions
+
+	// Listing is the offer. The coalition overwrites its ID, title, actions, terms and redirect URI.
+	Listing grant.Listing
+
+	// Providers lists the providers whose gates may have members. On error, it also returns the providers that
+	// it could list.
+	Providers func(context.Context) ([]registry.ID, error)
+
+	Poll       time.Duration // how often the gates are polled for receipts
+	Wait       time.Duration // how long unreadable answers can delay a table, from the first attempt to publish it
+	MaxMembers int           // per gate
+	Log        *slog.Logger
+	Now        func() time.Time
+}
+
+// Coalition is safe for concurrent use.
+type Coalition struct {
+	Config
+	store     store
+	founded   time.Time // when the store was created
+	questions []byte
+	offer     atomic.Pointer[offer]   // nil until prepare has verified the coalition's record
+	table     atomic.Pointer[release] // the newest stored table, or nil
+	marker    atomic.Pointer[marker]
+
+	work     chan struct{} // a lock held during a poll or a count; it guards the next three fields
+	trying   string        // the period that Step last tried to publish
+	tryingAt time.Time     // when Step first tried that period
+	unread   []reading     // a sample of the members that the last count could not read
+
+	mu     sync.Mutex
+	status Status
+}
+
+type offer struct {
+	domain string
+	*company.Offers
+}
+
+// Status is only for the operator, because its numbers are exact.
+type Status struct {
+	Benchmark string               `json:"benchmark"`
+	Problem   string               `json:"problem,omitzero"` // why the coalition cannot work
+	Failure   string               `json:"failure,omitzero"` // the error of the last poll or count
+	Gates     map[registry.ID]Gate `json:"gates"`            // the gates that have members or are unreachable
+	Polled    time.Time            `json:"polled,omitzero"`  // when the gates were last polled
+	Published string               `json:"published,omitzero"`
+	Next      string               `json:"next"`
+	Due       time.Time            `json:"due"`
+	Count     *Count               `json:"count,omitzero"` // the last count since the process started
+}
+
+// Gate is the status of one provider's gate.
+type Gate struct {
+	Members int    `json:"members"`          // grants that are not known to have ended
+	Problem string `json:"problem,omitzero"` // the error of the last poll
+}
+
+// New opens the coalition's store. It does not contact any registry or gate.
+func New(ctx context.Context, config Config) (*Coalition, error) {
+	c := &Coalition{Config: config, store: store{config.Rows}, work: make(chan struct{}, 1)}
+	var err error
+	if c.questions, err = c.Questions.Canonical(); err != nil {
+		return nil, err
+	}
+	if c.Questions, err = compare.ParseQuestions(c.questions); err != nil {
+		return nil, err
+	}
+
+	if c.founded, err = c.store.open(ctx, c.Signer.ID, c.Now()); err != nil {
+		return nil, err
+	}
+	m, err := openMarker(c.Marker, c.Now())
+	if err != nil {
+		return nil, err
+	}
+	c.marker.Store(m)
+
+	if len(c.Listing.Links) > 0 && c.Questions.Every != "month" {
+		c.Log.Warn("identity links can expire before a period's comparison table is made, "+
+			"so members who answer early may not be counted: publish every month",
+			"every", c.Questions.Every, "link_days", int(grant.MaxAttestationLife))
+	}
+	c.status.Problem = "the coalition is starting"
+	return c, c.load(ctx)
+}
+
+// CheckOffer checks the format of Config.Listing. It needs neither the coalition's key nor its record.
+func CheckOffer(l grant.Listing, q *compare.Questions) error {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err == nil {
+		anybody := grant.Signer{ID: registry.NewID("xz", registry.OpIDOf([32]byte{})), KeyID: "sign-1", Key: key}
+		_, err = complete(l, q, "coalition.example").Sign(anybody, time.Now(), time.Hour)
+	}
+	return err
+}
+
+// complete returns the offer of a coalition with this accredited domain.
+func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listing {
+	l.ID = q.ID
+	l.Title = q.Texts["en"]["title"]
+	l.Actions = []grant.Action{grant.Read}
+	l.Terms = &grant.Terms{URI: compare.URL(domain, compare.PathQuestions), S256: q.Digest}
+	l.RedirectURI = compare.URL(domain, pathJoined)
+	return l
+}
+
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. The gates reject all
+// grants of a suspended coalition. Without this check, such a coalition would publish an empty table, and a period can
+// have only one table.
+func (c *Coalition) prepare(ctx context.Context) (err error) {
+	defer func() {
+		c.note(func(s *Status) { s.Problem = textOf(err) })
+	}()
+
+	self := resolver.Party(c.Resolver.Find(ctx, string(c.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
+	switch {
+	case self.Unproved != nil:
+		return registry.Errorf(registry.Unavailable, "cannot verify the coalition's own record: %v", self.Unproved)
+	case self.Record == nil || self.Record.Domain == "":
+		return fmt.Errorf("%s is not an active organisation with a domain", c.Signer.ID)
+	}
+
+	listing := complete(c.Listing, c.Questions, self.Record.Domain)
+	if _, err := c.Company.Offer(ctx, listing, time.Hour); err != nil {
+		return fmt.Errorf("cannot create the coalition's offer: %w", err)
+	}
+	if old := c.offer.Load(); old == nil || old.domain != self.Record.Domain {
+		offers, err := c.Company.Publish(listing)
+		if err != nil {
+			return err
+		}
+		c.offer.Store(&offer{self.Record.Domain, offers})
+	}
+	return nil
+}
+
+// Status returns what the last poll has found.
+func (c *Coalition) Status() Status {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	s := c.status
+	next := c.next()
+	s.Benchmark = c.Questions.ID
+	s.Published = c.marker.Load().Period
+	s.Next = next.Name
+	s.Due = next.End
+	return s
+}
+
+// note updates the status. The change function must replace a map or a Count rather than modify it, because copies of
+// the status share them.
+func (c *Coalition) note(change func(*Status)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change(&c.status)
+}
+
+// alone calls do while no other poll or count runs.
+func (c *Coalition) alone(ctx context.Context, do func() error) error {
+	select {
+	case c.work <- struct{}{}:
+		defer func() { <-c.work }()
+		return do()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func textOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

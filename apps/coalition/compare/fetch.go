@@ -1,0 +1,91 @@
+package compare
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/offers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Coalition is a company whose offer asks questions.
+type Coalition struct {
+	ID        registry.ID
+	Party     grant.Party
+	Offer     *grant.Offer
+	Questions *Questions
+
+	transport http.RoundTripper
+}
+
+// Fetch gets a coalition's offer from its accredited domain, and the questions whose digest the offer has. company is
+// its proved record. The company has chosen the address, so transport must be guarded. The error's kind is NotFound if
+// the company is no coalition.
+func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*Coalition, error) {
+	if company.Record == nil || company.Record.Domain == "" {
+		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
+	}
+
+	c := &Coalition{ID: id, Party: company, transport: transport}
+	domain := company.Record.Domain
+	file, err := offers.Fetch(ctx, transport, domain)
+	if err != nil {
+		return nil, err
+	}
+
+	var refusal error = registry.Errorf(registry.NotFound, "%s is not a coalition that offers comparisons among its members",
+		company.Record.Name)
+	for _, line := range grant.CheckOffers(file, id, company, now) {
+		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URL(domain, PathQuestions) {
+			continue
+		}
+		refusal = line.Err
+		if refusal == nil {
+			c.Offer = line.Offer
+			break
+		}
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+
+	text, err := c.get(ctx, PathQuestions, MaxQuestions)
+	if err != nil {
+		return nil, err
+	}
+	c.Questions, err = ParseQuestions(text)
+	if err == nil && c.Questions.Digest != c.Offer.Terms.S256 {
+		err = registry.Errorf(registry.Unverifiable, "%s serves comparison questions that differ from those named in its offer",
+			company.Record.Name)
+	}
+	return c, err
+}
+
+// Table gets and verifies the whole table. The error's kind is NotFound if there is none yet.
+func (c *Coalition) Table(ctx context.Context) (*Table, error) {
+	text, err := c.get(ctx, PathTables, MaxTable)
+	if err != nil {
+		return nil, err
+	}
+	if len(text) == 0 {
+		return nil, registry.Errorf(registry.NotFound, "%s has published no comparison table yet: "+
+			"it publishes one after the end of each %s",
+			c.Party.Record.Name, c.Questions.Every)
+	}
+	return c.Questions.VerifyTable(string(text), c.ID, c.Party.Record)
+}
+
+func (c *Coalition) get(ctx context.Context, path string, most int) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, offers.FetchTakes)
+	defer cancel()
+	return offers.Get(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
+}
+
+// Counts reports whether a grant accepts the present offer, with links that have not expired.
+func (c *Coalition) Counts(g *grant.Grant, now time.Time) bool {
+	return c.Offer.AcceptedBy(&g.Content) == nil && g.Grantee.Epoch == c.Party.Epoch &&
+		!slices.ContainsFunc(g.Shown(), func(a *grant.Attestation) bool { return a.Exp <= now.Unix() })
+}

@@ -1,0 +1,214 @@
+// Package compare has the formats and the arithmetic of a comparison with peers (DESIGN 16.3): a coalition's questions,
+// a member's answer, the signed table with its noise, and her rank in a group. Only fetch.go does I/O. Start reading at
+// questions.go.
+package compare
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/names"
+)
+
+// Where a coalition publishes, on its accredited domain.
+const (
+	PathQuestions = "/.well-known/dcann-questions"
+	PathTables    = "/.well-known/dcann-benchmarks"
+)
+
+// The limits of questions.
+const (
+	MaxQuestions = 16 << 10 // bytes
+	MaxBy        = 4
+	MaxRanges    = 32 // of one question
+	MaxCells     = 2048
+	maxEdge      = 1e15 // JavaScript counts exactly up to here
+	maxWords     = 100  // characters of a text
+)
+
+// Value is the name of the question that members are compared in.
+const Value = "value"
+
+// Edges are the lower ends of the ranges of one question, ascending. The last range has no upper end.
+type Edges []int64
+
+// Range returns the index of the range that has n, or -1 if n is below all.
+func (e Edges) Range(n int64) int {
+	i, found := slices.BinarySearch(e, n)
+	if found {
+		return i
+	}
+	return i - 1
+}
+
+// Words returns the ranges from first to last in words.
+func (e Edges) Words(first, last int) string {
+	if last == len(e)-1 {
+		return fmt.Sprintf("%d or more", e[first])
+	}
+	return fmt.Sprintf("%d to under %d", e[first], e[last+1])
+}
+
+// Questions are what a coalition asks.
+type Questions struct {
+	V     int                          `json:"v"`
+	ID    string                       `json:"id"`
+	Every string                       `json:"every"` // month, quarter or year
+	By    map[string]Edges             `json:"by"`    // the questions that make groups
+	Edges Edges                        `json:"edges"` // of Value
+	Texts map[string]map[string]string `json:"texts"` // by language: "title", and the name of each question
+
+	Digest registry.Digest `json:"-"` // of the bytes that were parsed
+}
+
+// ParseQuestions checks the size and form of questions. The error's kind is TooLarge or Invalid.
+func ParseQuestions(text []byte) (*Questions, error) {
+	if len(text) > MaxQuestions {
+		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestions)
+	}
+	if err := formatversion.CheckJSON("the file of questions", text, 1); err != nil {
+		return nil, invalid("%v", err)
+	}
+
+	q := &Questions{}
+	if err := jws.DecodeJSON(text, q); err != nil {
+		return nil, invalid("%v", err)
+	}
+	q.Digest = registry.DigestOf(sha256.Sum256(text))
+
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+	return q, q.checkTexts()
+}
+
+// Canonical returns the questions in one form, so that an edit of white space or order does not change their digest.
+func (q *Questions) Canonical() ([]byte, error) { return json.Marshal(q, json.Deterministic(true)) }
+
+func (q *Questions) check() error {
+	switch {
+	case q.V != 1:
+		return invalid("the format version v is %d: expected 1", q.V)
+	case !registry.ValidLabel(q.ID) || len(q.ID) > 24:
+		return invalid("the field 'id' is %.40q: expected 1 to 24 characters of a-z, 0-9 and -, starting with a letter", q.ID)
+	case monthsOf[q.Every] == 0:
+		return invalid("the field 'every' is %.20q: expected month, quarter or year", q.Every)
+	case len(q.By) == 0 || len(q.By) > MaxBy:
+		return invalid("the field 'by', which groups the members, has %d questions: expected 1 to %d", len(q.By), MaxBy)
+	}
+
+	for name := range q.By {
+		reserved := name == Value || name == "questions" || name == "title"
+		if !registry.ValidLabel(name) || reserved {
+			return invalid("the field 'by' has the invalid question name %.40q: use only a-z, 0-9 and -; the names 'value', "+
+				"'questions' and 'title' are reserved",
+				name)
+		}
+	}
+
+	for _, name := range q.Names() {
+		e := q.EdgesOf(name)
+		if len(e) < 2 || len(e) > MaxRanges {
+			return invalid("%s has %d edges (range boundaries): expected 2 to %d", name, len(e), MaxRanges)
+		}
+		for i, n := range e {
+			ascending := i == 0 || n > e[i-1]
+			if n < -maxEdge || n > maxEdge || !ascending {
+				return invalid("the question %s has an invalid edge (range boundary), %d: "+
+					"expected ascending numbers of at most 15 digits", name, n)
+			}
+		}
+	}
+
+	if q.Cells() > MaxCells {
+		return invalid("the comparison table would have %d cells: expected at most %d, "+
+			"so give the questions fewer ranges",
+			q.Cells(), MaxCells)
+	}
+	return nil
+}
+
+var languagePattern = regexp.MustCompile(`^[a-z]{2,3}$`)
+
+func (q *Questions) checkTexts() error {
+	if q.Texts["en"] == nil {
+		return invalid("the field 'texts' has no entry for the language 'en', which wallets use as the fallback")
+	}
+
+	want := append(q.Names(), "title")
+	for language, texts := range q.Texts {
+		if !languagePattern.MatchString(language) || len(texts) != len(want) {
+			return invalid("the field 'texts' has the invalid entry %.20q: expected a language code such as en, "+
+				"with a text for each of %s",
+				language, strings.Join(want, ", "))
+		}
+		for _, name := range want {
+			if n := utf8.RuneCountInString(texts[name]); n == 0 || n > maxWords {
+				return invalid("texts.%s.%s has %d characters: expected 1 to %d", language, name, n, maxWords)
+			}
+			if err := names.CheckText(texts[name]); err != nil {
+				return invalid("texts.%s.%s: %v", language, name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// Names returns the names of the questions in the order of a table: those of By alphabetically, then Value.
+func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), Value) }
+
+// EdgesOf returns the edges of one of Names, and nil for any other name.
+func (q *Questions) EdgesOf(name string) Edges {
+	if name == Value {
+		return q.Edges
+	}
+	return q.By[name]
+}
+
+// Cells returns how many cells a table has.
+func (q *Questions) Cells() int {
+	n := len(q.Edges)
+	for _, e := range q.By {
+		n *= len(e)
+	}
+	return n
+}
+
+// Period is a calendar month, quarter or year, in UTC.
+type Period struct {
+	Name       string // 2027-03, 2027-Q1 or 2027
+	Start, End time.Time
+}
+
+var monthsOf = map[string]int{"month": 1, "quarter": 3, "year": 12}
+
+// PeriodAt returns the period that t is in.
+func (q *Questions) PeriodAt(t time.Time) Period {
+	year, month, _ := t.UTC().Date()
+	months := monthsOf[q.Every]
+	index := (int(month) - 1) / months
+	start := time.Date(year, time.Month(index*months+1), 1, 0, 0, 0, 0, time.UTC)
+	name := map[int]string{1: start.Format("2006-01"), 3: fmt.Sprintf("%d-Q%d", year, index+1), 12: start.Format("2006")}[months]
+	return Period{name, start, start.AddDate(0, months, 0)}
+}
+
+// URL returns the address of a path on an accredited domain.
+func URL(domain, path string) string {
+	return strings.TrimSuffix(grant.OffersURL(domain), grant.PathOffers) + path
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}

@@ -1,0 +1,133 @@
+package compare
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The type and the limits of a signed table.
+const (
+	TypTable = "dcann-benchmark+jwt"
+	MaxTable = 64 << 10 // bytes
+	maxCount = 1e9
+	epsilon  = "ln2"
+)
+
+// Table is what a coalition publishes for one period.
+type Table struct {
+	*Questions
+	Period string
+	Iat    int64   // seconds since 1970
+	Counts []int64 // by Questions.Cell, with noise; some are negative
+}
+
+type tableClaims struct {
+	V         int              `json:"v"`
+	Iss       registry.ID      `json:"iss"`
+	ID        string           `json:"id"`
+	Period    string           `json:"period"`
+	Iat       int64            `json:"iat"`
+	Questions registry.Digest  `json:"questions"`
+	By        map[string]Edges `json:"by"`
+	Edges     Edges            `json:"edges"`
+	Epsilon   string           `json:"epsilon"`
+	Counts    jsontext.Value   `json:"counts"`
+}
+
+// Sign returns the table as a signed text. by is a sign key of the coalition.
+func (t *Table) Sign(by grant.Signer) (string, error) {
+	counts, err := json.Marshal(t.nest(t.Counts, t.Names()))
+	if err != nil {
+		return "", err
+	}
+	payload, err := json.Marshal(tableClaims{1, by.ID, t.ID, t.Period, t.Iat, t.Digest, t.By, t.Edges, epsilon, counts},
+		json.Deterministic(true))
+	if err != nil {
+		return "", err
+	}
+
+	m, err := jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, TypTable, payload)
+	if err != nil {
+		return "", err
+	}
+	return m.Compact(), nil
+}
+
+// nest returns counts as arrays within arrays, one level for each name.
+func (q *Questions) nest(counts []int64, names []string) any {
+	if len(names) == 1 {
+		return counts
+	}
+	var parts []any
+	for part := range slices.Chunk(counts, len(counts)/len(q.EdgesOf(names[0]))) {
+		parts = append(parts, q.nest(part, names[1:]))
+	}
+	return parts
+}
+
+// flatten is the reverse of nest. It appends to t.Counts.
+func (t *Table) flatten(text jsontext.Value, names []string) bool {
+	if len(names) == 0 {
+		var n int64
+		err := jws.DecodeJSON(text, &n)
+		t.Counts = append(t.Counts, n)
+		return err == nil && n >= -maxCount && n <= maxCount
+	}
+	var parts []jsontext.Value
+	return json.Unmarshal(text, &parts) == nil && len(parts) == len(t.EdgesOf(names[0])) &&
+		!slices.ContainsFunc(parts, func(part jsontext.Value) bool { return !t.flatten(part, names[1:]) })
+}
+
+var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
+
+// VerifyTable returns the table in a text, if it is one for these questions, and the coalition has signed it with a
+// sign key of its proved record that was not retired then. The error's kind is TooLarge, Invalid or BadSignature.
+func (q *Questions) VerifyTable(text string, coalition registry.ID, record *registry.Record) (*Table, error) {
+	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTable)
+	if err != nil {
+		return nil, err
+	}
+	if err := formatversion.CheckJSON("the table", m.Payload(), 1); err != nil {
+		return nil, invalid("%v", err)
+	}
+	var c tableClaims
+	if err := jws.DecodeJSON(m.Payload(), &c); err != nil {
+		return nil, invalid("the table: %v", err)
+	}
+
+	t := &Table{Questions: q, Period: c.Period, Iat: c.Iat}
+	knownFormat := m.Header().Typ == TypTable && c.V == 1 && c.Epsilon == epsilon
+	sameQuestions := c.ID == q.ID && c.Questions == q.Digest
+	sameRanges := slices.Equal(c.Edges, q.Edges) && maps.EqualFunc(c.By, q.By, slices.Equal)
+	switch {
+	case !knownFormat || c.Iat <= 0 || !periodPattern.MatchString(c.Period):
+		return nil, invalid("the comparison table is malformed: expected the fields typ %s, v 1, epsilon %s, iat and a period",
+			TypTable, epsilon)
+	case c.Iss != coalition || !sameQuestions || !sameRanges:
+		return nil, invalid("the comparison table is from another coalition, or for other questions")
+	case !t.flatten(c.Counts, q.Names()):
+		return nil, invalid("the comparison table's field 'counts' is invalid: expected a whole number for each of the %d cells",
+			q.Cells())
+	}
+
+	for _, k := range record.Keys {
+		retired := k.Retired != nil && *k.Retired <= c.Iat
+		if m.Header().Kid != string(coalition)+"#"+k.ID || !k.Has(registry.UseSign) || retired {
+			continue
+		}
+		if key, err := jws.ParseMultikey(string(k.Key)); err == nil && m.Verify(key) == nil {
+			return t, nil
+		}
+	}
+	return nil, registry.Errorf(registry.BadSignature, "%s has not signed the comparison table with a valid key", coalition)
+}

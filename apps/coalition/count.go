@@ -1,0 +1,282 @@
+package coalition
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Outcome is the result for one grant in a count.
+type Outcome string
+
+// The outcomes.
+const (
+	Counted    Outcome = "counted"
+	Doubled    Outcome = "doubled"     // a newer grant of the same passport is counted
+	BadAnswer  Outcome = "bad-answer"  // missing, malformed or out of range
+	WrongTerms Outcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
+	Refused    Outcome = "refused"     // rejected by the gate (including paused), or a key or link is no longer valid
+	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that has its own outcome
+	Unread     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
+)
+
+// Outcomes lists them all.
+var Outcomes = []Outcome{Counted, Doubled, BadAnswer, WrongTerms, Refused, Ended, Unread}
+
+const (
+	readsAtOnce   = 16 // per gate
+	readTakes     = 30 * time.Second
+	maxSuccessors = 8
+	maxStrands    = 4 // how many of a grant's strands are searched for an answer
+
+	// The timeout for a gate is gateTakes plus memberTakes per member, so a hung gate cannot delay a count for long.
+	gateTakes   = time.Minute
+	memberTakes = 100 * time.Millisecond
+)
+
+// reading is the result of reading one member.
+type reading struct {
+	from, at member // from is the stored grant; at is its last successor, or equals from if it was not replaced
+	outcome  Outcome
+	passport registry.ID
+	iat      int64
+	cell     int
+}
+
+// readAll reads the answers of all members, and forgets the grants that have ended.
+func (c *Coalition) readAll(ctx context.Context) ([]reading, error) {
+	gates, err := c.store.gates(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var mu sync.Mutex
+	var all []reading
+	var work errgroup.Group
+	work.SetLimit(gatesAtOnce)
+	for provider := range gates {
+		work.Go(func() error {
+			some, err := c.readGate(ctx, provider)
+			mu.Lock()
+			defer mu.Unlock()
+			all = append(all, some...)
+			return err
+		})
+	}
+	if err := work.Wait(); err != nil {
+		return nil, err
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+
+	return all, c.tidy(ctx, all)
+}
+
+func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []reading, _ error) {
+	err := scan(ctx, c.store, member{provider: provider}.key(), func(name string, learned int64) {
+		m := member{provider, grant.Name(name)}
+		r := reading{from: m, at: m}
+		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // the grant must have expired, even if its gate is gone and cannot report that
+			r.outcome = Ended
+		}
+		all = append(all, r)
+	})
+
+	ctx, cancel := context.WithTimeout(ctx, gateTakes+time.Duration(len(all))*memberTakes)
+	defer cancel()
+	// Retry while each round makes progress, because the gate may only have been busy.
+	for left := len(all); ; {
+		unread := c.readRest(ctx, all)
+		if unread == 0 || unread == left || !timeutil.Sleep(ctx, time.Second) {
+			return all, err
+		}
+		left = unread
+	}
+}
+
+// readRest reads the members that have no outcome or are Unread. It returns how many are still Unread.
+func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
+	var work errgroup.Group
+	work.SetLimit(readsAtOnce)
+	for i := range all {
+		if r := &all[i]; r.outcome == "" || r.outcome == Unread {
+			work.Go(func() error {
+				r.outcome = c.read(ctx, r)
+				return nil
+			})
+		}
+	}
+	_ = work.Wait() // none fails
+
+	for _, r := range all {
+		if r.outcome == Unread {
+			unread++
+		}
+	}
+	return unread
+}
+
+// read follows a grant to its last successor, and reads the answer. Each successor is verified like a new member's grant.
+func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
+	ctx, cancel := context.WithTimeout(ctx, readTakes)
+	defer cancel()
+
+	for range maxSuccessors {
+		err := c.readAnswer(ctx, r)
+		refusal, _ := errors.AsType[*grant.Error](err)
+		switch {
+		case err == nil:
+			return Counted
+		case errors.Is(err, grant.Replaced) && refusal != nil:
+			r.at = member{refusal.Provider, refusal.Successor}
+		case errors.Is(err, vault.RateLimited) && refusal != nil && timeutil.Sleep(ctx, max(refusal.RetryAfter, time.Second)):
+		case errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired):
+			return Ended
+		case errors.Is(err, errBadAnswer):
+			return BadAnswer
+		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
+			return WrongTerms
+		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
+			// These errors are temporary, but treating them as Unread would let one member delay every table.
+			return Refused
+		case mayPass(err):
+			return Unread
+		default:
+			return Refused
+		}
+	}
+	return Unread
+}
+
+// mayPass reports whether err is temporary, such as an outage or a timeout.
+func mayPass(err error) bool {
+	return err != nil && (vault.Temporary(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled))
+}
+
+var errBadAnswer = errors.New("no good answer")
+
+func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
+	access, _, err := c.offer.Load().Accept(ctx, url.Values{"provider": {string(r.at.provider)}, "grant": {string(r.at.grant)}})
+	if err != nil {
+		return err
+	}
+
+	locations := access.Locations()
+	for _, location := range locations[:min(len(locations), maxStrands)] {
+		text, err := fetch(ctx, access.Client(), location+compare.AnswerFile)
+		if err != nil && !errors.Is(err, vault.NotFound) {
+			return err
+		}
+		if answer, err := c.Questions.ParseAnswer(text); err == nil {
+			g := access.Grant()
+			r.at = member{g.Aud, g.Name}
+			r.passport = g.Iss
+			r.iat = g.Iat
+			r.cell = c.Questions.Cell(answer)
+			return nil
+		}
+	}
+	return errBadAnswer
+}
+
+// fetch downloads an answer file. It reads at most one byte beyond the size limit, so that the
+// parser detects an oversized file.
+func fetch(ctx context.Context, client *http.Client, address string) (text []byte, _ error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	answer, err := client.Do(request)
+	if err == nil && answer.StatusCode != http.StatusOK {
+		return nil, vault.Refusal(answer)
+	}
+	if err == nil {
+		defer answer.Body.Close()
+		text, err = io.ReadAll(io.LimitReader(answer.Body, compare.MaxAnswer+1))
+	}
+	if err != nil && grant.ReasonOf(err) == "" {
+		err = grant.Errorf(vault.Unreachable, "%v", err)
+	}
+	return text, err
+}
+
+// tidy removes the members whose grants have ended or have the wrong terms. If a grant was replaced, tidy stores the
+// successor in its place, once the successor has been read and the successor's gate has room.
+func (c *Coalition) tidy(ctx context.Context, all []reading) error {
+	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
+	added := map[registry.ID][]change{}
+	removed := map[registry.ID][]change{}
+
+	for _, r := range all {
+		if moved(r) {
+			added[r.at.provider] = append(added[r.at.provider], change{member: r.at, live: true, swap: r.at.provider == r.from.provider})
+		}
+	}
+	if err := c.applyAll(ctx, added); err != nil { // add first, so that a crash loses no member
+		return err
+	}
+
+	for _, r := range all {
+		gone := r.outcome == Ended || r.outcome == WrongTerms
+		if moved(r) {
+			var err error
+			if gone, err = c.store.has(ctx, r.at); err != nil {
+				return err
+			}
+		}
+		if gone {
+			removed[r.from.provider] = append(removed[r.from.provider], change{member: r.from})
+		}
+	}
+	return c.applyAll(ctx, removed)
+}
+
+func (c *Coalition) applyAll(ctx context.Context, all map[registry.ID][]change) error {
+	for provider, changes := range all {
+		if err := c.store.apply(ctx, provider, changes, "", c.MaxMembers, c.Now()); err != nil && !errors.Is(err, errCrowded) {
+			return err
+		}
+	}
+	return nil
+}
+
+// tally counts each passport in at most one cell, using its newest grant with a valid answer.
+func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64, outcomes map[Outcome]int) {
+	slices.SortFunc(all, func(a, b reading) int {
+		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))
+	})
+
+	cells = make([]int64, c.Questions.Cells())
+	outcomes = map[Outcome]int{}
+	var last reading
+	for _, r := range all {
+		switch {
+		case revoked[r.at] || r.at == last.at:
+			r.outcome = Ended
+		case r.outcome == Counted && r.passport == last.passport:
+			r.outcome = Doubled
+		case r.outcome == Counted:
+			cells[r.cell]++
+			last = r
+		}
+		outcomes[r.outcome]++
+	}
+	return cells, outcomes
+}

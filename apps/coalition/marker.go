@@ -1,0 +1,65 @@
+package coalition
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/formatversion"
+)
+
+// marker records which periods may already have a published table. It is a separate file that is not backed up, so it
+// survives a rollback of the store. No table is served until the marker covers its period.
+type marker struct {
+	V      int       `json:"v"`
+	Since  time.Time `json:"since"`           // when the file was created; tables published before then are not recorded
+	Period string    `json:"period,omitzero"` // the last published period
+	End    time.Time `json:"end,omitzero"`    // the end of that period
+}
+
+// openMarker reads the marker file, or creates it.
+func openMarker(path string, now time.Time) (*marker, error) {
+	m := &marker{V: format, Since: now}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return m, m.write(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := formatversion.CheckJSON("the coalition's marker", text, format); err != nil {
+		return nil, err
+	}
+
+	if err := json.Unmarshal(text, m); err != nil {
+		return nil, fmt.Errorf("%s is damaged, so delete it: %w", path, err)
+	}
+	return m, nil
+}
+
+func (m *marker) write(path string) error {
+	text, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return durable.Replace(path, text, 0o600)
+}
+
+// serve records a stored table's period in the marker, and then makes the table public.
+func (c *Coalition) serve(r *release) error {
+	if m := *c.marker.Load(); r.End.After(m.End) {
+		m.Period = r.Period
+		m.End = r.End
+		if err := m.write(c.Marker); err != nil {
+			return errors.Join(errStore, err)
+		}
+		c.marker.Store(&m)
+	}
+	c.table.Store(r)
+	return nil
+}

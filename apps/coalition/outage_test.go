@@ -1,0 +1,281 @@
+package coalition
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A marker file beside the store records the last published period, so that restoring an old store cannot publish it again.
+// The fixture starts in January 2027, with monthly tables.
+func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		backup := rogue.Must(os.ReadFile(s.file))
+		restore := func() {
+			s.must(s.config.Rows.Close())
+			s.must(os.WriteFile(s.file, backup, 0o600))
+			s.must(s.restart(nil))
+		}
+
+		s.nextPeriod(nil)
+		restore()
+		s.must(s.Step(t.Context()))
+		if s.servedTable() != "" || s.Status().Next != "2027-02" {
+			t.Fatalf("after the restore: got the status %+v, want no second table for January and 2027-02 next", s.Status())
+		}
+
+		// With both store and marker lost, only the operator may publish the period.
+		s.now = s.now.AddDate(0, 0, 10)
+		rogue.Must(s.Publish(t.Context(), false)) // February, early
+		s.must(os.Remove(s.Marker))
+		backup = nil
+		restore()
+		s.now = s.Status().Due
+
+		for range 2 {
+			if s.Step(t.Context()) == nil || s.servedTable() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
+				t.Fatalf("with an empty directory: got the status %+v, want no table and the advice to publish by hand", s.Status())
+			}
+			s.now = s.now.Add(s.Wait)
+			s.must(s.restart(nil))
+		}
+
+		rogue.Must(s.Publish(t.Context(), false))
+		s.nextPeriod(nil)
+	})
+}
+
+func TestProxyFaultLeavesMemberUnread(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		_, g := s.addMember(s.vault, answer(0, 1))
+		var proxy faultproxy.Proxy
+		s.vault.Serve(proxy.Handler(s.vault.Gate))
+		for _, fault := range faultproxy.Faults {
+			// Move the fault to each request in turn, until the read ends before it.
+			for at, hit := 0, true; hit; at++ {
+				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
+				got := s.read(t.Context(), &reading{at: member{g.Aud, g.Name}})
+				_, hit = proxy.Clear()
+				want := Counted
+				if hit {
+					want = Unread
+				}
+				if got != want {
+					t.Errorf("%s at request %d: got the outcome %s, want %s", fault.Name, at+1, got, want)
+				}
+			}
+		}
+	})
+}
+
+func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.Marker += "/in no directory"
+		if _, err := s.Publish(t.Context(), false); err == nil || s.servedTable() != "" {
+			t.Fatalf("Publish with an unwritable marker: got %v and the table %q, want an error and no table", err, s.servedTable())
+		}
+		s.must(s.restart(nil))
+		if s.servedTable() == "" || s.Status().Published != "2027-01" {
+			t.Errorf("after a restart: got the status %+v, want the table of 2027-01 to be served", s.Status())
+		}
+	})
+}
+
+// countReads counts the answers that the fixture's vault is asked for.
+func (s *fixture) countReads() *atomic.Int32 {
+	reads := new(atomic.Int32)
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+			reads.Add(1)
+		}
+		s.vault.Gate.ServeHTTP(w, r)
+	}))
+	return reads
+}
+
+// listProviders sets the providers that are listed beside the fixture's vault.
+func (s *fixture) listProviders(err error, more ...registry.ID) {
+	s.Providers = func(context.Context) ([]registry.ID, error) {
+		return slices.Concat(more, []registry.ID{s.vault.ID}), err
+	}
+}
+
+// If the members cannot all be listed, the coalition waits for s.Wait before it publishes, however overdue the table is.
+func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.addMember(s.vault, answer(0, 0))
+		unreachable := s.world.Vault(nil)
+		unreachable.Serve(http.HandlerFunc(gatetest.Down))
+		gateDown := func() { s.listProviders(nil, unreachable.ID) }
+		registryDown := func() { s.listProviders(errors.New("no node answers")) }
+
+		for _, fault := range []func(){gateDown, registryDown} {
+			fault()
+			reads := s.countReads()
+			s.now = s.Status().Due.Add(3 * s.Wait)
+			_, err := s.Publish(t.Context(), false)
+			if !errors.Is(err, registry.Unavailable) || s.Step(t.Context()) == nil || reads.Load() != 0 {
+				t.Fatalf("Publish: got %v after %d reads, want Unavailable, no read, and Step to fail too; status: %+v", err, reads.Load(), s.Status())
+			}
+			s.now = s.now.Add(s.Wait)
+			s.must(s.Step(t.Context()))
+			s.expectPublished(map[Outcome]int{Counted: 1})
+		}
+	})
+}
+
+func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		other := s.world.Vault(nil)
+		reason := atomic.Value{}
+		s.listProviders(nil, other.ID)
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(other, answer(0, 0))
+		other.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+				other.Gate.ServeHTTP(w, r)
+				return
+			}
+			w.Header().Set(vault.HeaderGate, "1")
+			w.WriteHeader(http.StatusServiceUnavailable)
+			_, _ = w.Write([]byte(`{"reason":"` + reason.Load().(grant.Reason) + `"}`))
+		}))
+
+		reason.Store(grant.CountryUnreachable)
+		reads := s.countReads()
+		for range 3 {
+			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
+				t.Fatalf("Publish: got %v after %d reads of the other member, want Unavailable and 1 read", err, reads.Load())
+			}
+		}
+
+		// A paused grant is a refusal, which delays nothing.
+		reason.Store(grant.Paused)
+		rogue.Must(s.Publish(t.Context(), false))
+		s.expectPublished(map[Outcome]int{Counted: 1, Refused: 1})
+	})
+}
+
+// With room for one member, the first keeps the second out. One person would then change two counts of the table,
+// which the noise is not made to hide.
+func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.MaxMembers = 1
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 1))
+		s.now = s.Status().Due
+		counted := s.now
+
+		for range 3 {
+			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise --max-members") || s.Status().Published != "" {
+				t.Fatalf("got %v, and the table %q, want none", err, s.Status().Published)
+			}
+			s.now = s.now.Add(s.Wait)
+		}
+
+		if got := s.Status().Count.Ended; !got.Equal(counted) {
+			t.Errorf("the members were read again at %s, though no table could come of it", got)
+		}
+		s.must(s.restart(nil)) // with room for all
+		s.must(s.Step(t.Context()))
+		s.expectPublished(map[Outcome]int{Counted: 2})
+	})
+}
+
+// MaxMembers applies to each vault. Only a partial table (Publish with true) can be made, without the overfull vault.
+func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.MaxMembers = 1
+		other := s.world.Vault(nil)
+		s.listProviders(nil, other.ID)
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 1))
+		s.addMember(other, answer(0, 2))
+		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
+			t.Fatalf("got %v, want no table", err)
+		}
+		rogue.Must(s.Publish(t.Context(), true))
+		s.expectPublished(map[Outcome]int{Counted: 1, Unread: 1})
+	})
+}
+
+func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.MaxMembers = 1
+		p := s.world.Passport()
+		wrong := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
+		wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
+		p.Give(s.vault, wrong)
+		s.addMember(s.vault, answer(0, 2))
+		s.now = s.Status().Due
+		if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
+			t.Fatal("a table was published while a member had no room")
+		}
+
+		s.now = s.now.Add(recountAfter)
+		s.must(s.Step(t.Context()))
+		s.expectPublished(map[Outcome]int{Counted: 1})
+		if got, gate := s.exactCounts(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
+			t.Errorf("got the cells %v and the gate's status %+v, want 1 in cell 2 and no problem", got, gate)
+		}
+	})
+}
+
+// answer(age, value) counts in cell 3*age + value, so the two members are in cells 0 and 4.
+func TestMoveToFullGateKeepsMember(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.MaxMembers = 1
+		full := s.world.Vault(nil)
+		s.listProviders(nil, full.ID)
+		s.addMember(full, answer(0, 0))
+		alice, old := s.addMember(s.vault, answer(0, 1))
+		moved := old.Successor(s.world.Now())
+		moved.Aud = full.ID
+		moved.Paths = s.storeAnswer(alice, full, "moved", answer(1, 1)).Paths
+		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
+		for range 2 {
+			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
+				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exactCounts())
+			}
+		}
+	})
+}
+
+func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
+		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
+			var log bytes.Buffer
+			s.config.Questions.Every = every
+			s.config.Log = slog.New(slog.NewTextHandler(&log, nil))
+			s.must(s.restart(nil))
+			if strings.Contains(log.String(), "identity link") != want {
+				t.Errorf("%s: got the log %q, want a warning: %t", every, &log, want)
+			}
+		}
+	})
+}

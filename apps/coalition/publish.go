@@ -1,0 +1,270 @@
+package coalition
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// recountAfter is how long Step waits to count again after a count that was not published. The delay is long because
+// members see each count as an access to their data.
+const recountAfter = time.Hour
+
+// Count is the result of reading all members once.
+type Count struct {
+	Period    string          `json:"period"`
+	Published bool            `json:"published"`
+	Ended     time.Time       `json:"ended"`
+	Seconds   float64         `json:"seconds"`
+	Outcomes  map[Outcome]int `json:"outcomes"`
+}
+
+// Run polls the gates, and publishes at the end of each period, until ctx is done.
+func (c *Coalition) Run(ctx context.Context) {
+	for retry := 250 * time.Millisecond; ; {
+		err := c.Step(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			c.Log.Warn("a background task of the coalition failed", "why", err)
+		}
+
+		wait := c.Poll
+		if s := c.Status(); s.Problem != "" {
+			wait = min(wait, retry)
+			retry = min(2*retry, time.Minute)
+		} else if left := s.Due.Sub(c.Now()); left > 0 {
+			wait = min(wait, left)
+		}
+		if !timeutil.Sleep(ctx, wait) {
+			return
+		}
+	}
+}
+
+// Step polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read,
+// publishing is delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count
+// are not reused, because their grants may have been revoked.
+//
+// A period that began before the marker was created may already have a table, so only Publish can publish it.
+func (c *Coalition) Step(ctx context.Context) error {
+	return c.alone(ctx, func() (err error) {
+		if err := c.prepare(ctx); err != nil {
+			return err
+		}
+		defer func() {
+			c.note(func(s *Status) { s.Failure = textOf(err) })
+		}()
+
+		n, pollErr := c.poll(ctx)
+		loadErr := c.load(ctx)
+		if err := cmp.Or(pollErr, loadErr); err != nil {
+			return err
+		}
+
+		period := c.next()
+		now := c.Now()
+		last := c.Status().Count
+		if now.Before(period.End) {
+			return nil
+		}
+		if c.trying != period.Name {
+			c.trying = period.Name
+			c.tryingAt = now
+		}
+
+		switch {
+		case period.Start.Before(c.marker.Load().Since):
+			return fmt.Errorf("the comparison table for %s waits for the operator to publish it: "+
+				"the data directory was created after the period began, "+
+				"so an earlier installation may have published the table already. If none did, run dcann coalition publish",
+				period.Name)
+		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // another count would not help: the last one already removed the ended grants
+			return noRoom(period)
+		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
+			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
+				"and will be retried later", period.Name)
+		}
+
+		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
+		return err
+	})
+}
+
+// Publish publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
+// Unavailable while answers cannot be read or a gate has too many members. It fails with kind Conflict if the current
+// period already has a table.
+func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ error) {
+	err := c.alone(ctx, func() error {
+		prepareErr := c.prepare(ctx)
+		loadErr := c.load(ctx)
+		if err := cmp.Or(prepareErr, loadErr); err != nil {
+			return err
+		}
+
+		period := c.next()
+		if period.Start.After(c.Now()) {
+			return registry.Errorf(registry.Conflict, "the comparison table for %s is published, "+
+				"and a period has only one table: the next can be published from %s on",
+				c.marker.Load().Period, period.Start.Format(time.DateOnly))
+		}
+
+		n, err := c.poll(ctx)
+		if err != nil {
+			return err
+		}
+		count, err = c.publish(ctx, period, n, lacking{away: partial, crowded: partial})
+		return err
+	})
+	return count, err
+}
+
+// next returns the period to publish next. That period always starts after the last published one, even if the clock is
+// wrong or the length of periods has changed. If several periods have ended, next returns the latest, because only the
+// members' current answers can be read, and those do not describe the earlier periods.
+func (c *Coalition) next() compare.Period {
+	q := c.Questions
+	p := q.PeriodAt(c.founded)
+	if last := c.marker.Load(); last.Period != "" {
+		p = q.PeriodAt(last.End)
+		if p.Start.Before(last.End) {
+			p = q.PeriodAt(p.End)
+		}
+	}
+	if ended := q.PeriodAt(q.PeriodAt(c.Now()).Start.Add(-time.Second)); ended.Start.After(p.Start) {
+		return ended
+	}
+	return p
+}
+
+// whole returns an error if a table published now would be missing members.
+func whole(period compare.Period, n news, unread int) error {
+	var why string
+	switch {
+	case n.away > 0:
+		why = fmt.Sprintf("%d vaults are unavailable: dcann coalition status lists them", n.away)
+	case n.unlisted != nil:
+		why = fmt.Sprintf("not all vaults can be listed: %v", n.unlisted)
+	case unread > 0:
+		why = "some answers cannot be read"
+	default:
+		return nil
+	}
+	return registry.Errorf(registry.Unavailable, "the comparison table of %s is not published yet: %s", period.Name, why)
+}
+
+// lacking says which answers a table may omit.
+type lacking struct {
+	away    bool // answers that cannot be read now
+	crowded bool // all answers at a gate that has more grants than MaxMembers
+}
+
+// noRoom returns the error for a table that is delayed by a gate with too many members. At such a gate, each member
+// takes a place that another would have had. One member's presence could then change two of the table's counts, but the
+// noise is only sized to hide a change in one (DESIGN 16.3).
+func noRoom(period compare.Period) error {
+	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
+		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
+		period.Name)
+}
+
+// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see
+// every count as an access, so publish does not start one that is known to fail. The exception is a gate with too many
+// members, because a count removes ended grants and so may make room at that gate.
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, may lacking) (*Count, error) {
+	if !may.away {
+		if err := whole(period, n, 0); err != nil {
+			return nil, err
+		}
+		unread := c.readRest(ctx, c.unread)
+		if err := whole(period, n, unread); err != nil {
+			return nil, err
+		}
+	}
+
+	began := time.Now()
+	table := &compare.Table{Questions: c.Questions, Period: period.Name, Iat: c.Now().Unix()}
+	all, err := c.readAll(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	c.unread = nil
+	for _, r := range all {
+		if r.outcome == Unread && len(c.unread) < readsAtOnce {
+			c.unread = append(c.unread, reading{at: r.from})
+		}
+	}
+
+	crowded := n.crowded
+	n, err = c.poll(ctx) // poll again, to exclude members who revoked during the count
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+
+	count := &Count{Period: period.Name}
+	defer func() {
+		count.Ended = c.Now()
+		count.Seconds = time.Since(began).Seconds()
+		c.note(func(s *Status) { s.Count = count })
+	}()
+
+	crowded = append(crowded, n.crowded...)
+	for i, r := range all {
+		if slices.Contains(crowded, r.from.provider) {
+			all[i] = reading{from: r.from, at: r.from, outcome: Unread}
+		}
+	}
+	table.Counts, count.Outcomes = c.tally(all, n.revoked)
+	if len(crowded) > 0 && !may.crowded {
+		return nil, noRoom(period)
+	}
+	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !may.away {
+		return nil, err
+	}
+
+	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
+		return nil, err
+	}
+	text, err := table.Sign(c.Signer)
+	if err != nil {
+		return nil, err
+	}
+
+	r := release{period.Name, period.End, c.Questions.Digest, text}
+	if err := c.store.release(ctx, period.Start, r); err != nil {
+		return nil, errors.Join(errStore, err)
+	}
+	if err := c.serve(&r); err != nil {
+		return nil, err
+	}
+
+	count.Published = true
+	c.unread = nil
+	c.Log.Info("published", "period", period.Name) // no exact numbers, because logs are shipped elsewhere
+	return count, nil
+}
+
+// load reads the newest table from the store. The table in memory can be out of date, because a commit that returned an
+// error may still have stored a table.
+func (c *Coalition) load(ctx context.Context) error {
+	return c.Rows.View(ctx, func(rows storage.Reader) error {
+		var r release
+		found, err := get(rows, keyNewest, &r)
+		if found {
+			return c.serve(&r)
+		}
+		return err
+	})
+}

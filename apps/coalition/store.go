@@ -1,0 +1,215 @@
+package coalition
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// The keys of the rows. Each comment describes the row's value, which is stored as JSON.
+const (
+	keyHead      = "coalition" // a head: the format version, the coalition's ID and the store's creation time
+	keyNewest    = "newest"    // a release: the most recently published table
+	prefixGate   = "gate/"     // "gate/<provider ID>" has a gateRow: the gate's receipt cursor and member count
+	prefixMember = "member/"   // "member/<provider ID>/<grant ID>" has the time the grant was first seen, in Unix seconds
+
+	format = 1
+)
+
+type head struct {
+	V         int         `json:"v"`
+	Coalition registry.ID `json:"coalition"`
+	Founded   time.Time   `json:"founded"`
+}
+
+// release is a published table.
+type release struct {
+	Period    string          `json:"period"`
+	End       time.Time       `json:"end"`
+	Questions registry.Digest `json:"questions"`
+	Text      string          `json:"text"`
+}
+
+type gateRow struct {
+	Cursor  string  `json:"cursor"` // the position of the last receipt read
+	Members int     `json:"members"`
+	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant that was dropped for lack of room
+}
+
+// member is a grant to the coalition. It is not verified until a count reads it.
+type member struct {
+	provider registry.ID
+	grant    grant.Name
+}
+
+func (m member) key() string { return prefixMember + string(m.provider) + "/" + string(m.grant) }
+
+// change adds or removes a member.
+type change struct {
+	member
+	live  bool
+	after string // if the change comes from a receipt: the cursor before that receipt
+	swap  bool   // the new member replaces one at the same gate; the old one is removed next, so MaxMembers does not apply
+}
+
+type store struct{ rows storage.Rows }
+
+// get decodes a row into v. It leaves v unchanged if the row does not exist.
+func get(r storage.Reader, key string, v any) (found bool, err error) {
+	text, err := r.Get(key)
+	if errors.Is(err, storage.ErrNotFound) {
+		return false, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, v)
+	}
+	return err == nil, err
+}
+
+func put(t storage.Tx, key string, v any) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return t.Put(key, text)
+}
+
+// open checks the store's format and owner, or initializes a new store. It returns the store's creation time.
+func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Time, error) {
+	h := head{format, id, now}
+	found := false
+	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
+		text, _ := r.Get(keyHead) // get reports the error
+		if err := formatversion.CheckJSON("the coalition's data", text, format); err != nil {
+			return err
+		}
+		found, err = get(r, keyHead, &h)
+		return err
+	})
+
+	switch {
+	case err == nil && h.Coalition != id:
+		err = registry.Errorf(registry.Invalid, "the stored data belongs to the coalition %s, not to this one: use another directory",
+			h.Coalition)
+	case err == nil && !found:
+		err = s.rows.Update(ctx, func(t storage.Tx) error { return put(t, keyHead, h) })
+	}
+	return h.Founded, err
+}
+
+// release stores a table, unless the stored table's period ends after start. This commit is the only place where a
+// table's counts are saved, and the table is not served before the commit. A crash therefore cannot produce two tables
+// for one period.
+func (s store) release(ctx context.Context, start time.Time, r release) error {
+	return s.rows.Update(ctx, func(t storage.Tx) error {
+		var last release
+		if _, err := get(t, keyNewest, &last); err != nil {
+			return err
+		}
+		if last.End.After(start) {
+			return fmt.Errorf("the comparison table for %s is published already", last.Period)
+		}
+		return put(t, keyNewest, r)
+	})
+}
+
+// gates returns the rows of all gates that have had members.
+func (s store) gates(ctx context.Context) (map[registry.ID]gateRow, error) {
+	all := map[registry.ID]gateRow{}
+	return all, scan(ctx, s, prefixGate, func(provider string, row gateRow) { all[registry.ID(provider)] = row })
+}
+
+func scan[T any](ctx context.Context, s store, prefix string, each func(key string, value T)) error {
+	return s.rows.View(ctx, func(r storage.Reader) (bad error) {
+		err := r.Scan(prefix, "", func(key string, text []byte) bool {
+			var v T
+			bad = json.Unmarshal(text, &v)
+			if bad == nil {
+				each(strings.TrimPrefix(key, prefix), v)
+			}
+			return bad == nil
+		})
+		return errors.Join(err, bad)
+	})
+}
+
+// rewind moves a gate's cursor back to the first dropped grant, and returns that cursor. It returns nil if no grant was
+// dropped, or the gate is still full.
+func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
+	var row gateRow
+	read := func(r storage.Reader) error {
+		_, err := get(r, prefixGate+string(provider), &row)
+		return err
+	}
+	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= most {
+		return nil, err
+	}
+	cursor := *row.Dropped
+	return &cursor, s.rows.Update(ctx, func(t storage.Tx) error {
+		if err := read(t); err != nil { // read again, because a member may have joined
+			return err
+		}
+		return put(t, prefixGate+string(provider), gateRow{Cursor: cursor, Members: row.Members})
+	})
+}
+
+// has reports whether a grant is a member.
+func (s store) has(ctx context.Context, m member) (found bool, _ error) {
+	err := s.rows.View(ctx, func(r storage.Reader) (err error) { found, err = get(r, m.key(), new(int64)); return err })
+	return found, err
+}
+
+// errCrowded means that a gate has more grants than MaxMembers.
+var errCrowded = errors.New("the vault has more members than --max-members allows")
+
+// apply applies changes to one gate's members, and stores cursor unless it is empty. The parameter most limits the
+// number of members. If an addition would exceed that limit, apply drops the addition, applies the other changes, and
+// returns errCrowded.
+func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, most int, now time.Time) error {
+	var crowded error
+	err := s.rows.Update(ctx, func(t storage.Tx) error {
+		var row gateRow
+		if _, err := get(t, prefixGate+string(provider), &row); err != nil {
+			return err
+		}
+
+		for _, c := range changes {
+			known, err := get(t, c.key(), new(int64))
+			switch {
+			case err != nil || known == c.live:
+			case known:
+				row.Members--
+				err = t.Delete(c.key())
+			case row.Members >= most && !c.swap:
+				crowded = errCrowded
+				if cursor != "" && row.Dropped == nil {
+					row.Dropped = &c.after
+				}
+			default:
+				row.Members++
+				err = put(t, c.key(), now.Unix())
+			}
+			if err != nil {
+				return err
+			}
+		}
+
+		if cursor != "" {
+			row.Cursor = cursor
+		}
+		return put(t, prefixGate+string(provider), row)
+	})
+	if err != nil {
+		return err
+	}
+	return crowded
+}

@@ -1,0 +1,192 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// The row keys. An id is the SHA-256 of the application, passport and idempotency key, so no row reveals the customer.
+const (
+	rowKeys = "api/key/" // id: keyRow in JSON
+	rowAges = "api/age/" // Began/id: an empty value, used for expiry
+)
+
+const (
+	keyLife    = 24 * time.Hour
+	appendTime = time.Minute                 // the timeout for all files of an append
+	leaseTime  = appendTime + 30*time.Second // how long a key stays in progress after its connector has died
+)
+
+// appended is the response to an append.
+type appended struct {
+	Permission string   `json:"permission"`
+	Strand     string   `json:"strand,omitzero"`
+	Files      []string `json:"files"` // the names that the gate chose
+}
+
+// keyRow is the stored state of an idempotency key.
+type keyRow struct {
+	// Request is an HMAC of the request, keyed by the idempotency key. That key is not stored, so someone who reads the
+	// row cannot test a guess of the body.
+	Request []byte    `json:"request"`
+	Began   time.Time `json:"began"`
+	Until   time.Time `json:"until,omitzero"` // the end of the lease, while a connector is working on the request
+	Sent    bool      `json:"sent,omitzero"`  // a vault may have stored something
+	Answer  *appended `json:"answer,omitzero"`
+}
+
+// attempt is one try of an append.
+type attempt struct {
+	keyRow
+	id   string
+	body []byte
+}
+
+// refusals are the reasons that guarantee that the gate stored nothing.
+var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full,
+	vault.Moving, grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
+
+// sent records that the gate may have stored data, unless err rules that out.
+func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
+
+// once runs an append at most once per idempotency key, and writes the response. It replays the stored response if
+// there is one, and calls do otherwise. do continues even if the application disconnects.
+func (c *call) once(do func(context.Context, *attempt) (appended, error)) error {
+	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
+	if key == "" || len(key) > 255 {
+		return grant.Errorf(vault.Invalid, "the Idempotency-Key header is required: use up to 255 bytes, such as a new UUID")
+	}
+	body, err := c.body()
+	if err != nil {
+		return err
+	}
+
+	request := hmac.New(sha256.New, []byte(key))
+	fmt.Fprintf(request, "%q %q\n", c.r.URL.Path, c.query.Encode())
+	request.Write(body)
+	id := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", c.application.ID, c.r.PathValue("did"), key))
+	t := &attempt{body: body, id: fmt.Sprintf("%x", id)}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx()), appendTime)
+	defer cancel()
+	if err := c.Rows.Update(ctx, func(tx storage.Tx) error { return t.claim(tx, request.Sum(nil), c.Store.Now()) }); err != nil {
+		return err
+	}
+	if t.Answer != nil {
+		c.w.Header().Set("Idempotent-Replayed", "true")
+		return c.json(http.StatusCreated, t.Answer)
+	}
+
+	answer, failure := do(ctx, t)
+	if failure == nil {
+		t.Answer = &answer
+	}
+
+	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), (leaseTime-appendTime)/2)
+	defer cancel()
+	if err := c.Rows.Update(ctx, t.settle); err != nil {
+		return err
+	}
+
+	if failure != nil {
+		return failure
+	}
+	return c.json(http.StatusCreated, answer)
+}
+
+// claim reads the key's row into t. If the row has no stored response, it takes a lease on the key.
+func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
+	if err := tx.Lock(rowKeys); err != nil {
+		return err
+	}
+	if err := expire(tx, now.Add(-keyLife)); err != nil {
+		return err
+	}
+
+	found, err := readKey(tx, t.id, &t.keyRow)
+	switch {
+	case err != nil:
+		return err
+	case !found:
+		t.keyRow = keyRow{Request: request, Began: now}
+		if err := tx.Put(ageKey(now)+t.id, nil); err != nil {
+			return err
+		}
+	case !bytes.Equal(t.Request, request):
+		return grant.Errorf(KeyReused, "this Idempotency-Key was used for another body or URL: use a new key for each append")
+	case t.Answer != nil:
+		return nil
+	case now.Before(t.Until):
+		return &grant.Error{Reason: InProgress, RetryAfter: time.Second,
+			Detail: "a request with this Idempotency-Key is under way: try again"}
+	case !t.Until.IsZero(): // the connector that held the lease has died
+		t.Sent = true
+	}
+
+	t.Until = now.Add(leaseTime)
+	return writeKey(tx, t.id, t.keyRow)
+}
+
+// settle ends the lease. If nothing was stored, it deletes the key so that it can be reused.
+func (t *attempt) settle(tx storage.Tx) error {
+	if err := tx.Lock(rowKeys); err != nil {
+		return err
+	}
+	var stored keyRow
+	if found, err := readKey(tx, t.id, &stored); !found || !stored.Until.Equal(t.Until) { // it has expired, or was taken over
+		return err
+	}
+	t.Until = time.Time{}
+	if t.Sent {
+		return writeKey(tx, t.id, t.keyRow)
+	}
+	return errors.Join(tx.Delete(rowKeys+t.id), tx.Delete(ageKey(t.Began)+t.id))
+}
+
+func ageKey(began time.Time) string { return fmt.Sprintf("%s%09x/", rowAges, began.Unix()) }
+
+func readKey(tx storage.Tx, id string, row *keyRow) (found bool, _ error) {
+	value, err := tx.Get(rowKeys + id)
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+	err = json.Unmarshal(value, row)
+	return err == nil, err
+}
+
+func writeKey(tx storage.Tx, id string, row keyRow) error {
+	value, err := json.Marshal(row)
+	if err != nil {
+		return err
+	}
+	return tx.Put(rowKeys+id, value)
+}
+
+// expire deletes up to 32 keys that were first used before the given time.
+func expire(tx storage.Tx, before time.Time) error {
+	old, err := customers.DeleteBefore(tx, rowAges, strings.TrimPrefix(ageKey(before), rowAges))
+	for _, key := range old {
+		if err == nil {
+			err = tx.Delete(rowKeys + key[len(ageKey(before)):])
+		}
+	}
+	return err
+}

@@ -1,0 +1,118 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// The API's own error reasons, in addition to those of gates.
+const (
+	WrongSecret    grant.Reason = "wrong-secret"
+	NoCustomer     grant.Reason = "no-customer"
+	NoPermission   grant.Reason = "no-permission"
+	OldCursor      grant.Reason = "old-cursor"
+	KeyReused      grant.Reason = "key-reused"
+	InProgress     grant.Reason = "in-progress"
+	OutcomeUnknown grant.Reason = "outcome-unknown"
+)
+
+var statuses = map[grant.Reason]int{
+	WrongSecret:        http.StatusUnauthorized,
+	NoCustomer:         http.StatusNotFound,
+	OldCursor:          http.StatusGone,
+	KeyReused:          http.StatusUnprocessableEntity,
+	InProgress:         http.StatusConflict,
+	OutcomeUnknown:     http.StatusConflict,
+	vault.Unauthorised: http.StatusForbidden, // the gate rejects the company's key; 401 would blame the application's secret
+}
+
+// Problem is an error response (RFC 9457).
+type Problem struct {
+	Title      string       `json:"title"`
+	Status     int          `json:"status"`
+	Detail     string       `json:"detail"`
+	Reason     grant.Reason `json:"reason"`
+	Temporary  bool         `json:"temporary"`           // the same request may succeed later, without anybody's consent
+	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds
+}
+
+// ErrorLine starts the last line of a record stream that has failed. It is followed by a Problem and "}". No record
+// starts this way.
+const ErrorLine = `{"error":`
+
+func (c *call) problem(err error) Problem {
+	p := Problem{Reason: grant.ReasonOf(err), Detail: err.Error()}
+	switch {
+	case p.Reason != "":
+	case errors.Is(err, customers.ErrNotFound):
+		p.Reason = NoCustomer
+	case errors.Is(err, customers.ErrBadCursor):
+		p.Reason = vault.Invalid
+	case errors.Is(err, customers.ErrOldCursor):
+		p.Reason = OldCursor
+	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
+		p.Reason = vault.Unreachable
+		p.Detail = "no answer came in time: try again later"
+	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
+		c.Log.Warn("an API request failed, because the connector's store is full or unavailable",
+			"route", c.r.Pattern, "request_id", requestlog.ID(c.w), "error", err)
+		p.Reason = vault.Unavailable
+		p.Detail = "the connector's store is full or does not answer: try again later"
+		if errors.Is(err, storage.ErrReadOnly) {
+			p.Detail = "the connector's database is read-only: check whether its disk is full"
+		}
+	default:
+		c.Log.Error("a request to the API failed",
+			"route", c.r.Pattern, "application", c.application.ID, "request_id", requestlog.ID(c.w), "error", err)
+		p.Reason = vault.Internal
+		p.Detail = "the connector has failed: its log says why"
+	}
+
+	p.Status = cmp.Or(statuses[p.Reason], vault.StatusOf(p.Reason))
+	p.Title = http.StatusText(p.Status)
+	p.Temporary = vault.Temporary(p.Reason) || p.Reason == vault.Moving || p.Reason == InProgress
+	if refusal, ok := errors.AsType[*grant.Error](err); ok {
+		p.RetryAfter = int64((refusal.RetryAfter + time.Second - 1) / time.Second)
+	}
+	return p
+}
+
+func (p Problem) text() []byte {
+	text, _ := json.Marshal(p, jsontext.AllowInvalidUTF8(true))
+	return text
+}
+
+// refuse sends an error response, and logs the call. If the response has already started, it aborts the connection, so that
+// the client cannot mistake a partial response for a complete one.
+func (c *call) refuse(err error) {
+	if c.begun {
+		c.accessLog.record(c, cmp.Or(grant.ReasonOf(err), interrupted))
+		_ = http.NewResponseController(c.w).Flush()
+		panic(http.ErrAbortHandler)
+	}
+
+	p := c.problem(err)
+	if p.Status >= http.StatusInternalServerError {
+		requestlog.Claim(c.w) // for the access log
+	}
+	if p.RetryAfter > 0 {
+		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
+	}
+	c.w.Header().Set("Content-Type", "application/problem+json")
+	c.writeHeader(p.Status)
+	_, _ = c.w.Write(append(p.text(), '\n'))
+	c.accessLog.record(c, p.Reason)
+}

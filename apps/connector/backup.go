@@ -1,0 +1,200 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/backups/frames"
+	"github.com/dcann/dcann/registry"
+)
+
+// A backup consists of the line backupMagic, followed by frames. The first row is keyFormat, and the rest follow in
+// key order.
+const (
+	backupMagic = "dcann-connector-backup\n"
+	frameHeader = 'H' // value: Backup in JSON
+	frameRow    = 'R'
+)
+
+const (
+	keyFormat    = "connector" // package customers opens only an empty store, or one with this row
+	keyRestoring = "restoring" // replaces keyFormat while a restore is unfinished
+	leases       = "lease/"    // they belong to running connectors, so they are not backed up
+	customerRows = "customer/" // one for each customer of each application
+
+	batch = 5000 // rows in one transaction of a restore
+)
+
+// Backup describes a backup.
+type Backup struct {
+	Company registry.ID `json:"company"`
+	Time    time.Time   `json:"time"`
+	Rows    int         `json:"rows,omitzero"` // set once the backup has been read
+
+	// Customers is known once the backup was read. A customer counts once for each application.
+	Customers int `json:"-"`
+}
+
+// WriteBackup writes a consistent snapshot of the rows. Connectors can keep using them meanwhile.
+func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
+	header, err := json.Marshal(Backup{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
+	if err != nil {
+		return err
+	}
+
+	out := frames.NewWriter(w, backupMagic)
+	out.Frame(frameHeader, "", header)
+	err = rows.Snapshot(ctx, func(r storage.Reader) error {
+		format, err := r.Get(keyFormat)
+		if err != nil {
+			return err
+		}
+		out.Frame(frameRow, keyFormat, format)
+		return r.Scan("", "", func(key string, value []byte) bool {
+			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) {
+				out.Frame(frameRow, key, value)
+			}
+			return out.Err == nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return out.End()
+}
+
+// VerifyBackup reads a backup to its end.
+func VerifyBackup(backup io.Reader) (Backup, error) {
+	return readBackup(backup, func(string, []byte) error { return nil })
+}
+
+func readBackup(backup io.Reader, row func(key string, value []byte) error) (b Backup, _ error) {
+	in := frames.NewReader(backup)
+	if !in.Begins(backupMagic) {
+		return b, errors.New("this is not the backup of a connector")
+	}
+	if in.Next() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
+		return b, frames.ErrDamaged
+	}
+
+	for ; ; b.Rows++ {
+		switch err := in.Next(); {
+		case err != nil:
+			return b, frames.ErrDamaged
+		case in.Kind == frames.End && b.Rows > 0:
+			return b, nil
+		case in.Kind != frameRow || (in.Key == keyFormat) != (b.Rows == 0):
+			return b, frames.ErrDamaged
+		}
+
+		if strings.HasPrefix(in.Key, customerRows) {
+			b.Customers++
+		}
+		if err := row(in.Key, in.Value); err != nil {
+			return b, err
+		}
+	}
+}
+
+// Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run
+// again.
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, error) {
+	var format []byte
+	waiting := map[string][]byte{}
+	write := func(t storage.Tx) error {
+		defer clear(waiting)
+		for key, value := range waiting {
+			if err := t.Put(key, value); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	b, err := readBackup(backup, func(key string, value []byte) error {
+		if key == keyFormat {
+			format = value
+			return empty(ctx, to)
+		}
+		waiting[key] = value
+		if len(waiting) < batch {
+			return nil
+		}
+		return to.Update(ctx, write)
+	})
+	if err != nil {
+		return b, err
+	}
+
+	return b, to.Update(ctx, func(t storage.Tx) error {
+		writeErr := write(t)
+		formatErr := t.Put(keyFormat, format)
+		timelineErr := new(timelineRow).begin(t)
+		markErr := t.Delete(keyRestoring)
+		return errors.Join(writeErr, formatErr, timelineErr, markErr)
+	})
+}
+
+// empty marks a store as being restored, and removes the rows left by a failed restore. It fails if the store
+// has any other rows.
+func empty(ctx context.Context, rows storage.Rows) error {
+	for found := batch; found == batch; {
+		err := rows.Update(ctx, func(t storage.Tx) error {
+			var keys []string
+			lockErr := t.Lock(keyFormat)
+			scanErr := t.Scan("", "", func(key string, _ []byte) bool {
+				if key != keyRestoring {
+					keys = append(keys, key)
+				}
+				return len(keys) < batch
+			})
+			found = len(keys)
+			if err := errors.Join(lockErr, scanErr); err != nil {
+				return err
+			}
+
+			_, err := t.Get(keyRestoring)
+			if errors.Is(err, storage.ErrNotFound) && found > 0 {
+				return errors.New("this store has been used before: restore into a new directory or an empty database")
+			}
+			if err != nil && !errors.Is(err, storage.ErrNotFound) {
+				return err
+			}
+
+			for _, key := range keys {
+				if err := t.Delete(key); err != nil {
+					return err
+				}
+			}
+			return t.Put(keyRestoring, []byte("true"))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inspectStore reports whether a store is still unused. It returns an error if a restore into the store is unfinished.
+func inspectStore(ctx context.Context, rows storage.Rows) (unused bool, _ error) {
+	err := rows.View(ctx, func(r storage.Reader) error {
+		_, err := r.Get(keyRestoring)
+		if err == nil {
+			return errors.New("a restore into this store did not finish: run dcann connector restore again")
+		}
+		if errors.Is(err, storage.ErrNotFound) {
+			_, err = r.Get(keyFormat)
+		}
+		return err
+	})
+	if errors.Is(err, storage.ErrNotFound) {
+		return true, nil
+	}
+	return false, err
+}

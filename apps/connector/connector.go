@@ -1,0 +1,208 @@
+// Package connector assembles a company's connector (docs/apps/connector.md). For the company's applications, the connector
+// is an OpenID Connect provider (package login), a REST API (api) and a webhook sender (webhooks). Package news keeps it up
+// to date, and package customers stores its data.
+//
+// Start reading at package customers. Backup and restore are in backup.go.
+package connector
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/api"
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/connector/news"
+	"github.com/dcann/dcann/apps/connector/webhooks"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Settings are what the company chooses.
+type Settings struct {
+	URL          string // the issuer, on the accredited domain
+	Epoch        uint64 // see login.Config
+	Scopes       login.Scopes
+	Applications []customers.Application
+	Wallets      []login.Wallet
+	Offers       []news.Offer
+	Poll         time.Duration // default: news.DefaultPoll
+}
+
+// Outage is the maximum age of a proof that reads accept while its registry is unreachable. A gate has the
+// same default.
+const Outage = time.Hour
+
+// Config is what a Connector needs. The caller closes Rows and the resolvers.
+type Config struct {
+	Settings
+	Signer   grant.Signer
+	Rows     storage.Rows
+	Resolver *resolver.Resolver
+	Trust    resolver.Trust // the resolver's
+
+	// ReadResolver is used for calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins,
+	// offers, appends and identity links always use Resolver. Default: Resolver.
+	ReadResolver *resolver.Resolver
+
+	Vaults http.RoundTripper // see company.Options.Transport
+	Nodes  http.RoundTripper // see resolver.Options.Transport
+	Hooks  http.RoundTripper // see webhooks.Config.Transport
+
+	Clients *limit.Clients // default: no proxy is trusted
+	Log     *slog.Logger   // default: none
+}
+
+// Connector is safe for concurrent use.
+type Connector struct {
+	Public *http.ServeMux // for browsers, vaults and OpenID Connect clients
+	API    http.Handler   // only for the company's applications
+
+	Store    *customers.Store
+	Login    *login.Provider
+	News     *news.News
+	Webhooks *webhooks.Sender
+
+	company *company.Company // uses Config.ReadResolver
+	strict  *company.Company // uses Config.Resolver
+	health  *health
+}
+
+// Open checks the settings and the rows. It does not contact any registry or vault. The caller must call Close.
+func Open(ctx context.Context, config Config) (*Connector, error) {
+	unused, err := inspectStore(ctx, config.Rows)
+	if err != nil {
+		return nil, err
+	}
+	c, err := assemble(ctx, config)
+	if err != nil {
+		return nil, err
+	}
+
+	if unused {
+		if _, err := Timeline(ctx, config.Rows); err != nil {
+			c.Close()
+			return nil, err
+		}
+	}
+
+	c.Login.Mount(c.Public) // not in assemble, because the library would log each route during Check
+	return c, nil
+}
+
+func assemble(ctx context.Context, config Config) (*Connector, error) {
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+	config.Epoch = cmp.Or(config.Epoch, 1)
+
+	options := company.Options{Transport: config.Vaults}
+	c := &Connector{
+		company: company.New(config.Signer, cmp.Or(config.ReadResolver, config.Resolver), options),
+		strict:  company.New(config.Signer, config.Resolver, options),
+		health:  &health{config: config},
+	}
+	if err := c.join(ctx, config); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *Connector) join(ctx context.Context, config Config) (err error) {
+	id := config.Signer.ID
+	c.Store, err = customers.Open(ctx, config.Rows, c.company,
+		customers.Options{Company: id, Applications: config.Applications, Log: config.Log})
+	if err != nil {
+		return err
+	}
+
+	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.strict, Store: c.Store,
+		Rows: config.Rows, Resolver: config.Resolver, Scopes: config.Scopes, Wallets: config.Wallets, Clients: config.Clients,
+		Log: config.Log})
+	if err != nil {
+		return err
+	}
+
+	c.News, err = news.New(news.Config{URL: config.URL, ID: id, Company: c.company, Admissions: c.strict, Store: c.Store,
+		Resolver: config.Resolver, Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers,
+		Clients: config.Clients, Log: config.Log})
+	if err != nil {
+		return err
+	}
+
+	if c.Webhooks, err = webhooks.New(c.Store, webhooks.Config{Transport: config.Hooks, Log: config.Log}); err != nil {
+		return err
+	}
+
+	public := http.NewServeMux()
+	c.News.Mount(public)
+	c.Public = public
+	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.strict, Resolver: config.Resolver,
+		Ask: config.Scopes.Ask, Log: config.Log})
+	return nil
+}
+
+// Run does the background work until ctx ends.
+func (c *Connector) Run(ctx context.Context) {
+	var all sync.WaitGroup
+	for _, run := range []func(context.Context){c.News.Run, c.Webhooks.Run, c.health.run} {
+		all.Go(func() { run(ctx) })
+	}
+	all.Wait()
+}
+
+// Ready returns warnings if the connector is degraded, and an error if it cannot work at all. It does not block.
+func (c *Connector) Ready() (warnings []string, notReady error) {
+	warnings, notReady = c.health.last()
+	if n := c.News.Stats().VaultsFailing; n > 0 {
+		warnings = append(warnings, fmt.Sprintf("the news of %d of the customers' vaults cannot be read: %s", n, c.News.VaultCauses()))
+	}
+	hooks := c.Webhooks.Stats()
+	for _, a := range c.Store.Applications() {
+		if hooks[a.ID].Failing {
+			warnings = append(warnings, fmt.Sprintf("the webhook of the application %s keeps failing: %s", a.ID, hooks[a.ID].Cause))
+		}
+	}
+	return warnings, notReady
+}
+
+// Close ends the connections to vaults.
+func (c *Connector) Close() {
+	c.company.Close()
+	c.strict.Close()
+}
+
+// Check validates the settings as Open would. It does no I/O.
+func (s Settings) Check(id registry.ID) error {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return err
+	}
+	c, err := assemble(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
+		Rows: discard{}, Resolver: new(resolver.Resolver)})
+	if err == nil {
+		c.Close()
+	}
+	return err
+}
+
+// discard is a store that stays empty.
+type discard struct {
+	storage.Rows
+	storage.Tx
+}
+
+func (d discard) Update(_ context.Context, fn func(storage.Tx) error) error { return fn(d) }
+func (discard) Get(string) ([]byte, error)                                  { return nil, storage.ErrNotFound }
+func (discard) Scan(string, string, func(string, []byte) bool) error        { return nil }
+func (discard) Lock(string) error                                           { return nil }
+func (discard) Put(string, []byte) error                                    { return nil }

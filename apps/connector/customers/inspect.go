@@ -1,0 +1,100 @@
+package customers
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file reads a restored store, on which no connector runs. It writes nothing.
+
+// Contacts lists the servers that a connector will call once it starts on a store.
+type Contacts struct {
+	Webhooks map[string]int // the number of pending events, for each application that had a webhook
+	Vaults   []registry.ID  // the providers whose change feeds it reads
+	GiveUps  int            // how many grants it will end at those vaults, because applications gave them up
+}
+
+// ReadContacts returns the contacts of a store.
+func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
+	c := Contacts{Webhooks: map[string]int{}}
+	err := inspect(ctx, rows, func(t *tx) {
+		for application, hasWebhook := range t.webhooks() {
+			if hasWebhook {
+				c.Webhooks[application] = walk[registry.ID](ctx, t, outbox+application+"/", nil)
+			}
+		}
+
+		walk(ctx, t, vaults, func(r row[Vault]) { c.Vaults = append(c.Vaults, registry.ID(r.key)) })
+		for _, provider := range c.Vaults {
+			walk(ctx, t, jobs+string(provider)+"/", func(r row[Job]) {
+				if r.value.Kind == GiveUpGrant {
+					c.GiveUps++
+				}
+			})
+		}
+	})
+	return c, err
+}
+
+// Counts says what a store holds. A customer counts once for each application.
+type Counts struct {
+	Customers   int
+	Permissions int
+	Events      int
+}
+
+// Verify checks that this release can decode this package's rows, and counts them.
+func Verify(ctx context.Context, rows storage.Rows) (c Counts, _ error) {
+	err := inspect(ctx, rows, func(t *tx) {
+		c.Customers = walk(ctx, t, customers, func(r row[Customer]) { c.Permissions += len(r.value.Permissions) })
+		c.Events = walk[Event](ctx, t, events, nil)
+
+		t.get(keyLastID, new(int64))
+		walk[bool](ctx, t, eventsAbout, nil)
+		walk[Vault](ctx, t, vaults, nil)
+		walk[wire.Cursor](ctx, t, feeds, nil)
+		walk[Job](ctx, t, jobs, nil)
+		for _, prefix := range []string{subjects, grants, outbox} {
+			walk[registry.ID](ctx, t, prefix, nil)
+		}
+		for _, prefix := range []string{pruned, pruning} {
+			walk[string](ctx, t, prefix, nil)
+		}
+	})
+	return c, err
+}
+
+// inspect runs fn on a snapshot, if this release knows the store's format.
+func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
+	return rows.Snapshot(ctx, func(r storage.Reader) error {
+		t := &tx{r: r}
+		if t.get(keyFormat, &t.own) && t.own.Format > format {
+			return errNewerFormat(t.own.Format)
+		}
+
+		fn(t)
+		return t.err
+	})
+}
+
+// walk decodes all rows with the prefix, and returns their number. visit may be nil.
+func walk[T any](ctx context.Context, t *tx, prefix string, visit func(row[T])) (n int) {
+	for after := ""; ; {
+		t.fail(ctx.Err())
+		some := scan[T](t, prefix, after, page)
+		n += len(some)
+		for _, r := range some {
+			after = r.key
+			if visit != nil {
+				visit(r)
+			}
+		}
+
+		if len(some) < page {
+			return n
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package customers
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+const (
+	leaseTime = 15 * time.Second       // how long until another connector takes over from a dead one
+	glance    = 250 * time.Millisecond // how often shared rows are polled for other connectors' writes
+)
+
+// signal wakes all of its waiters.
+type signal struct {
+	mu   sync.Mutex
+	next chan struct{}
+}
+
+func (s *signal) wait() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.next == nil {
+		s.next = make(chan struct{})
+	}
+	return s.next
+}
+
+func (s *signal) raise() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.next != nil {
+		close(s.next)
+		s.next = nil
+	}
+}
+
+// Watch calls fn immediately, then whenever an event, job or source may have been added, and at least once a second, until
+// ctx ends.
+func (s *Store) Watch(ctx context.Context, fn func()) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	if s.db.shared {
+		tick.Reset(glance)
+	}
+
+	for ctx.Err() == nil {
+		added := s.db.commits.wait()
+		fn()
+		select {
+		case <-added:
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+type lease struct {
+	Holder string    `json:"holder"`
+	Until  time.Time `json:"until"`
+}
+
+// Lead runs work in only one of the connectors that share the rows, until ctx ends. work must return once its context
+// is done. It is called again if this connector regains the lease. The connectors' clocks must agree within a few
+// seconds.
+func (s *Store) Lead(ctx context.Context, name string, work func(context.Context)) {
+	if !s.db.shared {
+		work(ctx)
+		return
+	}
+	self := rand.Text()
+	for ctx.Err() == nil {
+		if s.db.claim(ctx, name, self, leaseTime) {
+			s.db.hold(ctx, name, self, work)
+			s.db.claim(context.WithoutCancel(ctx), name, self, 0)
+		}
+		timeutil.Sleep(ctx, time.Second)
+	}
+}
+
+// hold runs work until a lease renewal fails. It cancels work at least a third of leaseTime before the lease expires.
+func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var worker sync.WaitGroup
+	worker.Go(func() { work(ctx) })
+	for timeutil.Sleep(ctx, leaseTime/5) {
+		late := time.AfterFunc(leaseTime/5, cancel) // a commit ignores its context, so it needs a separate timeout
+		if !d.claim(ctx, name, self, leaseTime) {
+			cancel()
+		}
+		late.Stop()
+	}
+	cancel()
+	worker.Wait()
+}
+
+// claim acquires or renews a lease for the given lifetime, and reports whether it succeeded.
+func (d *db) claim(ctx context.Context, name, self string, life time.Duration) (held bool) {
+	ctx, cancel := context.WithTimeout(ctx, leaseTime/5)
+	defer cancel()
+	err := d.update(ctx, func(t *tx) {
+		var l lease
+		now := t.options.Now()
+		held = !t.get(leases+name, &l) || l.Holder == self || !l.Until.After(now)
+		if held {
+			t.put(leases+name, lease{self, now.Add(life)})
+		}
+	})
+	return held && err == nil
+}

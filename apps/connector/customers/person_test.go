@@ -1,0 +1,174 @@
+package customers_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// fixture is a store with the applications shop and club, and the customer did(1), whose first vault is did(0).
+type fixture struct {
+	*testing.T
+	*customers.Store
+	grants int
+}
+
+func newFixture(t *testing.T) *fixture {
+	return &fixture{
+		T: t,
+		Store: rogue.Must(customers.Open(t.Context(), newRows(t), nil,
+			customers.Options{Applications: []customers.Application{{ID: "shop"}, {ID: "club"}}})),
+	}
+}
+
+// withName returns an unsigned grant with the next free name.
+func (h *fixture) withName(c grant.Content) *grant.Grant {
+	h.grants++
+	return &grant.Grant{Name: grant.Name(fmt.Sprint(h.grants)), Content: c}
+}
+
+func (h *fixture) newGrant() *grant.Grant {
+	now := time.Now().Unix()
+	return h.withName(grant.Content{
+		Iss:        did(1),
+		Aud:        did(0),
+		Iat:        now,
+		Exp:        now + 1e7,
+		Nonce:      fmt.Sprint(h.grants),
+		Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Subscribe}, Shapes: []string{"purchase"}},
+	})
+}
+
+// move returns a successor at another vault.
+func (h *fixture) move(g *grant.Grant) *grant.Grant {
+	c := g.Successor(time.Now())
+	c.Aud = did(9)
+	return h.withName(c)
+}
+
+// login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
+func (h *fixture) login(application, scope string, g *grant.Grant) (string, error) {
+	return h.Admit(h.Context(), customers.Admission{
+		Application: application,
+		Passport:    g.Iss,
+		Key:         "key",
+		Grant:       g,
+		Scopes:      []string{scope},
+		Subscribe:   scope == "news",
+	})
+}
+
+// applyNews applies a page from the vault of g.
+func (h *fixture) applyNews(g *grant.Grant, n customers.News) {
+	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
+	n.After = v.Cursor
+	n.Next = v.Cursor + "+"
+	rogue.Must(0, h.Sources().Apply(h.Context(), g.Aud, n))
+}
+
+func (h *fixture) revoke(g *grant.Grant) {
+	receipt := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
+	h.applyNews(g, customers.News{Receipts: []*grant.Receipt{receipt}})
+}
+
+func (h *fixture) change(g *grant.Grant) {
+	h.applyNews(g, customers.News{Changed: []grant.Name{g.Name}})
+}
+
+// expectEvents compares the types of an application's events with want, a list with spaces between.
+func (h *fixture) expectEvents(application, want string) {
+	h.Helper()
+	var got []string
+	for _, e := range rogue.Must(h.Events(h.Context(), application, "", 99)) {
+		got = append(got, strings.TrimPrefix(string(e.Type), "permission."))
+	}
+	if strings.Join(got, " ") != want {
+		h.Errorf("%s has the events %v, want %s", application, got, want)
+	}
+}
+
+func (h *fixture) permissions(application string) []customers.Permission {
+	return rogue.Must(h.Customer(h.Context(), application, did(1))).Permissions
+}
+
+// A successor that covers fewer months still replaces the original grant, so its revocation reaches the shop.
+func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
+	h := newFixture(t)
+	g := h.newGrant()
+	rogue.Must(h.login("shop", "purchases", g))
+
+	g = h.move(g)
+	g.Since = "2026-06"
+	rogue.Must(h.Jobs().Succeed(t.Context(), g))
+	h.revoke(g)
+	h.expectEvents("shop", "granted replaced revoked")
+}
+
+func TestLoginWithSuccessorGrantUpdatesAllApplications(t *testing.T) {
+	h := newFixture(t)
+	g := h.newGrant()
+	rogue.Must(h.login("shop", "purchases", g))
+
+	g = h.move(g)
+	rogue.Must(h.login("club", "purchases", g))
+	h.revoke(g)
+	h.expectEvents("shop", "granted replaced revoked")
+	h.expectEvents("club", "granted revoked")
+}
+
+func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
+	h := newFixture(t)
+	g := h.newGrant()
+	rogue.Must(h.login("shop", "news", g))
+	rogue.Must(h.login("shop", "purchases", g))
+	rogue.Must(h.login("club", "purchases", g))
+
+	h.change(g)
+	h.expectEvents("shop", "granted changed")
+	h.expectEvents("club", "granted")
+}
+
+// The shop gives up a permission with an offer and the subscribing scope "news". A later login for "purchases" alone must
+// bring back neither, so the change raises no event.
+func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
+	h := newFixture(t)
+	g := h.newGrant()
+	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
+	id := rogue.Must(h.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
+	rogue.Must(h.login("shop", "news", g))
+	rogue.Must(0, h.GiveUp(t.Context(), "shop", g.Iss, id))
+
+	rogue.Must(h.login("shop", "purchases", g))
+	h.change(g)
+	h.expectEvents("shop", "granted revoked granted")
+	if p := h.permissions("shop")[0]; fmt.Sprint(p.Scopes) != "[purchases]" || p.Offer != "" {
+		t.Errorf("the permission has the scopes %v and the offer %q, want only the scope purchases", p.Scopes, p.Offer)
+	}
+}
+
+// A passport can have at most 50 permissions at an application.
+func TestPermissionsPerPassportAreLimited(t *testing.T) {
+	h := newFixture(t)
+	var last *grant.Grant
+	for range 50 {
+		last = h.newGrant()
+		rogue.Must(h.login("shop", "purchases", last))
+	}
+
+	if _, err := h.login("shop", "purchases", h.newGrant()); err == nil || customers.Passing(err) {
+		t.Errorf("login for a 51st permission: got %v, want a permanent error", err)
+	}
+
+	// An existing permission still works, and a revoked one makes room.
+	rogue.Must(h.login("shop", "purchases", last))
+	h.revoke(last)
+	id := rogue.Must(h.login("shop", "purchases", h.newGrant()))
+	if all := h.permissions("shop"); len(all) != 50 || all[49].ID != id || all[0].Grant != "1" {
+		t.Errorf("got %d permissions, want 50, with the new one in place of the revoked one", len(all))
+	}
+}

@@ -1,0 +1,87 @@
+package customers
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+const (
+	// maxSkipped limits how many old, undelivered events one call of Prune examines per application. An application that
+	// has been down for months can have millions.
+	maxSkipped = 10 * page
+
+	prunePause = 5 * time.Millisecond // between batches, so that logins and webhooks can get the write lock
+)
+
+// Prune removes the events older than Options.Keep, except undelivered ones whose webhook is still configured. It stops
+// early after maxSkipped undelivered events. The next call resumes there, even after a restart.
+func (s *Store) Prune(ctx context.Context) error {
+	var applications []string
+	err := s.db.view(ctx, func(t *tx) { applications = t.folders(events) })
+	if err != nil {
+		return err
+	}
+
+	for _, application := range applications {
+		if err := s.pruneApplication(ctx, application); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Store) pruneApplication(ctx context.Context, application string) error {
+	var next string
+	for total := 0; total < maxSkipped; {
+		var skipped int
+		err := s.db.update(ctx, func(t *tx) { next, skipped = t.pruneBatch(application) })
+		if err != nil || next == "" {
+			return err
+		}
+
+		total += skipped
+		if !timeutil.Sleep(ctx, prunePause) {
+			return ctx.Err()
+		}
+	}
+
+	s.db.options.Log.Info("many old events wait for a webhook, so their check goes on later",
+		"application", application, "checked_until", Pending{ID: next}.Time())
+	return nil
+}
+
+// pruneBatch prunes one batch, starting at the stored position. It stores and returns the next position, which is empty at
+// the end.
+func (t *tx) pruneBatch(application string) (next string, skipped int) {
+	a, _ := t.application(application)
+	var after, removed string
+	t.get(pruning+application, &after)
+	t.get(pruned+application, &removed)
+
+	old := 0
+	for _, r := range scan[Event](t, events+application+"/", after, batch) {
+		if t.now.Sub(r.value.Timestamp) < t.options.Keep {
+			break
+		}
+		old++
+		next = r.key
+
+		if a.WebhookURL != "" && t.has(outbox+application+"/"+r.key) {
+			skipped++
+			continue
+		}
+		t.dropEvent(application, r.value.Data.Customer, r.key)
+		t.put(pruned+application, max(removed, r.key))
+	}
+
+	if old == batch {
+		t.put(pruning+application, next)
+		return next, skipped
+	}
+	if after != "" {
+		t.delete(pruning + application)
+	}
+	return "", skipped
+}

@@ -1,0 +1,57 @@
+package customers
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+)
+
+// Prune removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered ones, and the
+// next run goes on from there, even in a newly opened store.
+func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
+	testkit.Virtual(t, func(t *testing.T) {
+		ctx := t.Context()
+		rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		defer rows.Close()
+		start := func() *Store {
+			return rogue.Must(Open(ctx, rows, nil, Options{Applications: []Application{{ID: "shop", WebhookURL: "https://shop.example/"}}}))
+		}
+
+		// Raise more undelivered events than one run of Prune may skip, and let them all expire.
+		s := start()
+		customer := Customer{Passport: registry.ID("did:dcann:xz:" + strings.Repeat("0", 52))}
+		for range maxSkipped/page + 1 {
+			rogue.Must(0, s.db.update(ctx, func(t *tx) {
+				for range page {
+					shop := &account{customer, t, "shop"}
+					shop.raise(EventSignedOut, nil)
+				}
+			}))
+		}
+
+		raised := rogue.Must(s.Events(ctx, "shop", "", all))
+		time.Sleep(DefaultKeep)
+
+		// Before each run, the event with the index taken is delivered. removed is the total that must be gone after the
+		// run.
+		steps := []struct{ taken, removed int }{
+			{taken: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
+			{taken: 0, removed: 1},               // it resumes, so it finds the last event and not the first
+			{taken: 1, removed: 3},               // it starts from the beginning again
+		}
+
+		for run, step := range steps {
+			rogue.Must(0, s.Outbox("shop").Taken(ctx, raised[step.taken].ID))
+			rogue.Must(0, start().Prune(ctx))
+			if got := len(raised) - rogue.Must(Verify(ctx, rows)).Events; got != step.removed {
+				t.Errorf("after run %d, %d events are removed, want %d", run+1, got, step.removed)
+			}
+		}
+	})
+}

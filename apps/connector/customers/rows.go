@@ -1,0 +1,237 @@
+package customers
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// format is the version of the rows (docs/reference/formats.md).
+const format = 1
+
+// The row keys, each with the rest of its key and its value. Values are JSON. A subject is the SHA-256 of a passport, and
+// a time is in microseconds; both are hexadecimal.
+const (
+	keyFormat   = "connector"  // formatRow
+	keyLastID   = "last-event" // the time in the newest event's id
+	customers   = "customer/"  // application/passport: Customer
+	subjects    = "subject/"   // subject: the passport, while it is a customer of any application
+	grants      = "grant/"     // provider/grant ID: the passport, while a live permission uses this grant
+	events      = "event/"     // application/id: Event
+	eventsAbout = "about/"     // application/passport/id: true
+	outbox      = "outbox/"    // application/id: the passport, until the webhook is delivered
+	pruned      = "pruned/"    // application: the ID of the newest event that Prune has removed
+	pruning     = "pruning/"   // application: the ID of the event after which an unfinished Prune resumes
+	vaults      = "vault/"     // provider: Vault
+	feeds       = "feed/"      // country: the cursor in its registry's events
+	jobs        = "job/"       // lane/time/kind/subject: Job
+	leases      = "lease/"     // name: lease
+)
+
+type formatRow struct {
+	Format  int         `json:"format"`
+	Company registry.ID `json:"company"`
+
+	// Webhooks lists every application that a connector was ever started with, and whether it has a webhook. This
+	// lets a connector with different settings, as in a rolling restart, keep all applications' customers up to
+	// date.
+	Webhooks map[string]bool `json:"webhooks"`
+}
+
+func errNewerFormat(found int) error {
+	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
+}
+
+// webhooks returns formatRow.Webhooks.
+func (t *tx) webhooks() map[string]bool {
+	if t.own.Format == 0 {
+		t.get(keyFormat, &t.own)
+	}
+	return t.own.Webhooks
+}
+
+func customerKey(application string, passport registry.ID) string {
+	return customers + application + "/" + string(passport)
+}
+
+func (r Ref) key() string { return grants + string(r.Provider) + "/" + string(r.Grant) }
+
+func subjectOf(passport registry.ID) string { return wire.Subject(passport.Subject()).String() }
+
+func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
+
+// db is the state shared by this package's types.
+type db struct {
+	rows    storage.Rows
+	options Options
+	shared  bool // other processes may write the rows
+	commits signal
+}
+
+// tx reads and writes rows. After its first error it does nothing, and that error ends the transaction.
+type tx struct {
+	*db
+	r   storage.Reader
+	w   storage.Tx // nil in a view
+	now time.Time  // in whole seconds
+	err error
+
+	own  formatRow // loaded on first use
+	woke bool      // the transaction wrote something that Watch waits for
+}
+
+func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
+	return &tx{db: d, r: r, w: w, now: d.options.Now().UTC().Truncate(time.Second)}
+}
+
+func (d *db) view(ctx context.Context, fn func(*tx)) error {
+	return d.rows.View(ctx, func(r storage.Reader) error {
+		t := d.begin(r, nil)
+		fn(t)
+		return t.err
+	})
+}
+
+// update runs fn under a lock that all writers share. Event IDs therefore increase in commit order, and a reader
+// with a cursor never misses an event.
+func (d *db) update(ctx context.Context, fn func(*tx)) error {
+	var t *tx
+	err := d.rows.Update(ctx, func(w storage.Tx) error {
+		if err := w.Lock(keyFormat); err != nil {
+			return err
+		}
+		t = d.begin(w, w)
+		fn(t)
+		return t.err
+	})
+	if t != nil && t.woke { // even after an error, because the commit may have succeeded
+		d.commits.raise()
+	}
+	return err
+}
+
+func (t *tx) fail(err error) {
+	if t.err == nil {
+		t.err = err
+	}
+}
+
+// get reports whether the row exists, and decodes it into v.
+func (t *tx) get(key string, v any) bool {
+	if t.err != nil {
+		return false
+	}
+	value, err := t.r.Get(key)
+	if err != nil {
+		if !errors.Is(err, storage.ErrNotFound) {
+			t.fail(err)
+		}
+		return false
+	}
+	return t.decode(key, value, v)
+}
+
+func (t *tx) has(key string) bool { return t.get(key, new(any)) }
+
+func (t *tx) decode(key string, value []byte, v any) bool {
+	if json.Unmarshal(value, v) != nil { // omit the key and the decoder's message, because both may contain a passport
+		kind, _, _ := strings.Cut(key, "/")
+		damaged := fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind)
+		t.fail(cause.FileDamaged.Mark(damaged))
+	}
+	return t.err == nil
+}
+
+func (t *tx) put(key string, v any) {
+	value, err := json.Marshal(v)
+	t.fail(err)
+	if t.err == nil {
+		t.fail(t.w.Put(key, value))
+	}
+}
+
+// putChanged is like put, but skips the write if the value is unchanged. Most checks of a customer change nothing.
+func (t *tx) putChanged(key string, v any) {
+	var stored jsontext.Value
+	if value, err := json.Marshal(v); err != nil || !t.get(key, &stored) || !bytes.Equal(stored, value) {
+		t.put(key, v)
+	}
+}
+
+func (t *tx) delete(key string) {
+	if t.err == nil {
+		t.fail(t.w.Delete(key))
+	}
+}
+
+// row is a scan result. Its key omits the scan's prefix.
+type row[T any] struct {
+	key   string
+	value T
+}
+
+// scan returns at most limit rows with the prefix, after the key prefix+after.
+func scan[T any](t *tx, prefix, after string, limit int) (found []row[T]) {
+	if after != "" {
+		after = prefix + after
+	}
+	if t.err == nil {
+		t.fail(t.r.Scan(prefix, after, func(key string, value []byte) bool {
+			r := row[T]{key: key[len(prefix):]}
+			if t.decode(key, value, &r.value) {
+				found = append(found, r)
+			}
+			return t.err == nil && len(found) < limit
+		}))
+	}
+	return found
+}
+
+// folders returns the distinct first segments of the keys after the prefix. It reads one row for each.
+func (t *tx) folders(prefix string) (names []string) {
+	for after := ""; ; {
+		first := scan[any](t, prefix, after, 1)
+		if len(first) == 0 {
+			return names
+		}
+		name, _, _ := strings.Cut(first[0].key, "/")
+		names = append(names, name)
+		after = name + "/\xff"
+	}
+}
+
+// page is how many rows background work reads in one transaction. all means no limit.
+const page, all = 500, 1 << 30
+
+// batch is how many customers or events background work changes in one transaction. Each takes about ten round
+// trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
+const batch = 25
+
+// DeleteBefore deletes up to 32 rows with the prefix whose keys sort before prefix+first, and returns their keys.
+// Packages login and api use it to expire their own rows.
+func DeleteBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
+	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
+		if key >= prefix+first {
+			return false
+		}
+		old = append(old, key)
+		return len(old) < 32
+	})
+	for _, key := range old {
+		if err == nil {
+			err = tx.Delete(key)
+		}
+	}
+	return old, err
+}

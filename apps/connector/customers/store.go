@@ -1,0 +1,180 @@
+package customers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// DefaultKeep is the default of Options.Keep.
+const DefaultKeep = 30 * 24 * time.Hour
+
+// ErrNotFound means that the application has no such customer, or that the customer has no such permission.
+var ErrNotFound = errors.New("the application has no such customer or permission")
+
+// Options are the settings of a Store.
+type Options struct {
+	Company      registry.ID // a store belongs to one company
+	Applications []Application
+
+	// Keep is how long events are retained, and how long an ended permission is retained after its DeleteBy. An event
+	// with an undelivered webhook is retained longer. Default: DefaultKeep.
+	Keep time.Duration
+
+	Now func() time.Time // default: time.Now
+	Log *slog.Logger     // gets the progress of long jobs; default: none
+}
+
+// Store keeps the customers of all applications. It is safe for concurrent use.
+type Store struct {
+	db       *db
+	company  *company.Company
+	accesses accesses
+}
+
+// Open checks that the rows belong to this company. It initializes an empty store for the company.
+// The caller closes rows.
+func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options) (*Store, error) {
+	for i, a := range o.Applications {
+		if !registry.ValidLabel(a.ID) || slices.ContainsFunc(o.Applications[:i], func(b Application) bool { return a.ID == b.ID }) {
+			return nil, fmt.Errorf("application %.40q: expected a unique id of lower-case letters, digits and hyphens", a.ID)
+		}
+	}
+
+	o.Keep = cmp.Or(o.Keep, DefaultKeep)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+
+	_, exclusive := rows.(storage.Exclusive)
+	s := &Store{db: &db{rows: rows, options: o, shared: !exclusive}, company: c}
+	err := s.db.update(ctx, func(t *tx) {
+		var own formatRow
+		switch found := t.get(keyFormat, &own); {
+		case !found && t.err == nil && !t.empty():
+			t.fail(errors.New("the store has rows that are not a connector's: use another directory or database"))
+		case !found:
+			own = formatRow{Format: format, Company: o.Company}
+		case own.Format > format:
+			t.fail(errNewerFormat(own.Format))
+		case own.Company != o.Company:
+			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database",
+				own.Company, o.Company))
+		}
+
+		before := maps.Clone(own.Webhooks)
+		if before == nil {
+			own.Webhooks = map[string]bool{}
+		}
+		for _, a := range o.Applications {
+			own.Webhooks[a.ID] = a.WebhookURL != ""
+		}
+		if before == nil || !maps.Equal(before, own.Webhooks) { // write only on a change, so that a connector can start on a full disk
+			t.put(keyFormat, own)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (t *tx) empty() bool {
+	empty := true
+	t.fail(t.r.Scan("", "", func(string, []byte) bool { empty = false; return false }))
+	return empty
+}
+
+// Applications returns the configured applications. Do not modify them.
+func (s *Store) Applications() []Application { return s.db.options.Applications }
+
+// Now returns the current time from Options.Now.
+func (s *Store) Now() time.Time { return s.db.options.Now() }
+
+// Admission is a login, or an accepted offer. The caller has verified it.
+type Admission struct {
+	Application string
+	Passport    registry.ID
+	Key         jws.Multikey // the sign-in key; empty for an offer
+	Grant       *grant.Grant // nil if only a sign-in was requested
+	Scopes      []string
+	Offer       string
+	Subscribe   bool // the scopes or the offer include subscribe; the grant may include it only for another application
+}
+
+// Admit makes the holder a customer of the application. If there is a grant, it returns the ID of that grant's
+// permission. A grant that the application already has raises no event. The error's reason is grant.Revoked if the
+// grant is known to be revoked.
+func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ error) {
+	if a.Grant != nil && a.Grant.Iss != a.Passport {
+		return "", grant.Errorf(company.WrongAnswer, "the grant belongs to another passport")
+	}
+	if _, ok := s.db.application(a.Application); !ok {
+		return "", fmt.Errorf("there is no application %.40q", a.Application)
+	}
+
+	err := s.db.update(ctx, func(t *tx) {
+		t.edit(a.Passport, func(p *person) {
+			c := p.join(a.Application)
+			if a.Key != "" {
+				c.signIn(a.Key)
+			}
+			if a.Grant != nil {
+				permission = c.admit(a)
+				for _, other := range p.accounts { // update the other applications here, because jobs skip a grant that one already has
+					other.succeed(a.Grant)
+				}
+			}
+		})
+	})
+	return permission, err
+}
+
+// Application returns the application with this id, and whether the settings have it.
+func (s *Store) Application(id string) (Application, bool) { return s.db.application(id) }
+
+func (d *db) application(id string) (Application, bool) {
+	for _, a := range d.options.Applications {
+		if a.ID == id {
+			return a, true
+		}
+	}
+	return Application{}, false
+}
+
+// Customer returns a customer of the application, or ErrNotFound.
+func (s *Store) Customer(ctx context.Context, application string, passport registry.ID) (*Customer, error) {
+	c := new(Customer)
+	err := s.db.view(ctx, func(t *tx) {
+		if !t.get(customerKey(application, passport), c) {
+			t.fail(ErrNotFound)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// List returns at most limit customers whose passport IDs sort after the given one in byte order. A shorter page is the
+// last.
+func (s *Store) List(ctx context.Context, application string, after registry.ID, limit int) (some []*Customer, _ error) {
+	err := s.db.view(ctx, func(t *tx) {
+		for _, r := range scan[*Customer](t, customerKey(application, ""), string(after), limit) {
+			some = append(some, r.value)
+		}
+	})
+	return some, err
+}

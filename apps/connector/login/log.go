@@ -1,0 +1,38 @@
+package login
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/dcann/dcann/internal/limit"
+)
+
+// The rate limit for each log message: lines per second, and burst size.
+const lineRate, lineBurst = 1.0 / 60, 10
+
+// LimitLog returns a logger that rate-limits each message. Anyone can make a login or a token request fail, and each
+// failure logs a line.
+func LimitLog(log *slog.Logger) *slog.Logger {
+	return slog.New(limitedLog{log.Handler(), limit.NewBuckets[string](lineRate, lineBurst)})
+}
+
+type limitedLog struct {
+	slog.Handler
+	lines *limit.Buckets[string] // by level and message
+}
+
+func (l limitedLog) Handle(ctx context.Context, r slog.Record) error {
+	if l.lines.Take(r.Level.String()+r.Message, 1, time.Now()) > 0 {
+		return nil
+	}
+	return l.Handler.Handle(ctx, r)
+}
+
+func (l limitedLog) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return limitedLog{l.Handler.WithAttrs(attrs), l.lines}
+}
+
+func (l limitedLog) WithGroup(name string) slog.Handler {
+	return limitedLog{l.Handler.WithGroup(name), l.lines}
+}

@@ -1,0 +1,127 @@
+package login
+
+import (
+	"cmp"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/zitadel/oidc/v3/pkg/op"
+
+	"github.com/dcann/dcann/internal/limit"
+)
+
+// The paths below the issuer.
+const (
+	pathDiscovery = "/.well-known/openid-configuration"
+	pathAuthorize = "/authorize"
+	pathWallet    = "/wallet"
+	pathAnswer    = "/answer"
+	pathToken     = "/token"
+	pathUserinfo  = "/userinfo"
+	pathKeys      = "/keys"
+)
+
+const (
+	loginLife = time.Hour // a first login includes creating a passport
+	codeLife  = time.Minute
+	tokenLife = time.Hour
+
+	maxForm = 16 << 10 // bytes
+
+	// The rate limit for pages per client address: per second, and burst size. Each page can cost a registry lookup.
+	pageRate, pageBurst = 5, 100
+)
+
+// Provider is the OpenID Connect provider. It is safe for concurrent use, and several may share the rows.
+type Provider struct {
+	config Config
+	issuer *url.URL
+	keys   *keyring
+	rows   outcomes
+	jar    cookies
+
+	identity atomic.Pointer[identity] // nil while it is unknown, or the company is not accredited
+
+	pages, burns *limit.Rates
+	allBurns     *limit.Buckets[struct{}]
+
+	begun, signedIn, denied, refused, failed atomic.Uint64
+}
+
+// Stats counts logins since the start.
+type Stats struct {
+	Begun    uint64 // the page was shown
+	SignedIn uint64
+	Denied   uint64 // the customer declined or cancelled
+	Refused  uint64 // the request or the wallet's response was invalid, or the company may not make the request
+	Failed   uint64 // a registry, a vault or the store did not respond
+}
+
+// New checks the configuration. It does no I/O: keys are made when they are first needed.
+func New(c Config) (*Provider, error) {
+	c.Issuer = strings.TrimSuffix(c.Issuer, "/")
+	c.Epoch = cmp.Or(c.Epoch, 1)
+	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
+	c.Log = LimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
+
+	if err := c.validate(); err != nil {
+		return nil, err
+	}
+	issuer, err := url.Parse(c.Issuer)
+	if err != nil {
+		return nil, err
+	}
+
+	return &Provider{config: c, issuer: issuer, keys: &keyring{rows: c.Rows, now: c.Store.Now}, rows: outcomes{c.Rows, c.Store.Now},
+		jar: cookies{secure: issuer.Scheme == "https"}, pages: limit.NewRates(pageRate, pageBurst),
+		burns: limit.NewRates(burnRate, burnBurst), allBurns: limit.NewBuckets[struct{}](allBurnRate, allBurnBurst)}, nil
+}
+
+// Mount adds the provider's routes, all of which are below the issuer's path.
+func (p *Provider) Mount(mux *http.ServeMux) {
+	base := p.issuer.Path
+	library := http.StripPrefix(base, op.RegisterServer(server{p: p}, op.Endpoints{
+		Token: op.NewEndpoint(pathToken), Userinfo: op.NewEndpoint(pathUserinfo), JwksURI: op.NewEndpoint(pathKeys),
+	}, op.WithServerCORSOptions(nil))) // no CORS: applications are confidential clients, not web pages
+
+	mux.Handle("GET "+base+pathDiscovery, library)
+	mux.Handle("GET "+base+pathKeys, library)
+	mux.Handle("POST "+base+pathToken, challenging(`Basic realm="connector"`, p.takeSecret(library)))
+	for _, method := range []string{"GET ", "POST "} {
+		mux.Handle(method+base+pathUserinfo, challenging(`Bearer error="invalid_token"`, library))
+		mux.Handle(method+base+pathAuthorize, p.page(p.authorize))
+	}
+	mux.Handle("POST "+base+pathWallet, p.page(p.choose))
+	mux.Handle("GET "+base+pathAnswer, p.page(p.answer))
+}
+
+// Stats returns the counts.
+func (p *Provider) Stats() Stats {
+	return Stats{p.begun.Load(), p.signedIn.Load(), p.denied.Load(), p.refused.Load(), p.failed.Load()}
+}
+
+func (p *Provider) now() time.Time { return p.config.Store.Now() }
+
+// challenging adds what the library omits: a body size limit, Cache-Control: no-store, and WWW-Authenticate on a 401.
+func challenging(challenge string, next http.Handler) http.Handler {
+	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		next.ServeHTTP(challenger{w, challenge}, r)
+	}), maxForm)
+}
+
+type challenger struct {
+	http.ResponseWriter
+	challenge string
+}
+
+func (c challenger) WriteHeader(status int) {
+	if status == http.StatusUnauthorized {
+		c.Header().Set("WWW-Authenticate", c.challenge)
+	}
+	c.ResponseWriter.WriteHeader(status)
+}

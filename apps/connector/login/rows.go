@@ -1,0 +1,107 @@
+package login
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/storage"
+)
+
+// The keys of the rows.
+const (
+	rowKeys     = "login/key/"     // period, in six digits: storedKey in JSON
+	rowOutcomes = "login/outcome/" // a login's id: outcome
+)
+
+// outcome is the state of a login after the wallet has responded.
+type outcome string
+
+const (
+	open     outcome = ""         // there is no row
+	answered outcome = "answered" // its code can be redeemed
+	redeemed outcome = "redeemed" // its access token is valid
+	burnt    outcome = "burnt"    // its code and its access token are invalid
+)
+
+// newID returns the id of a login. Ids sort by time, so that old rows come first.
+func newID(began time.Time) string { return idPrefix(began) + rand.Text() }
+
+func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
+
+// outcomeLife is how long a login's row is needed after the login starts, with a margin for other connectors' clocks.
+const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
+
+// outcomes are the rows of logins.
+type outcomes struct {
+	rows storage.Rows
+	now  func() time.Time
+}
+
+func (o outcomes) get(ctx context.Context, id string) (is outcome, _ error) {
+	err := o.rows.View(ctx, func(r storage.Reader) (err error) {
+		is, err = outcomeIn(r, id)
+		return err
+	})
+	return is, err
+}
+
+func outcomeIn(r storage.Reader, id string) (outcome, error) {
+	value, err := r.Get(rowOutcomes + id)
+	if errors.Is(err, storage.ErrNotFound) {
+		return open, nil
+	}
+	return outcome(value), err
+}
+
+// change replaces a login's outcome with next(outcome), and returns the previous one. When it adds a row, it also
+// removes a few expired ones.
+func (o outcomes) change(ctx context.Context, id string, next func(outcome) outcome) (was outcome, _ error) {
+	err := o.rows.Update(ctx, func(tx storage.Tx) (err error) {
+		if err := tx.Lock(rowOutcomes); err != nil {
+			return err
+		}
+		was, err = outcomeIn(tx, id)
+		if err != nil || next(was) == was {
+			return err
+		}
+
+		if was == open {
+			if _, err := customers.DeleteBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
+				return err
+			}
+		}
+		return tx.Put(rowOutcomes+id, []byte(next(was)))
+	})
+	return was, err
+}
+
+// end gives an open login its first outcome, and reports whether it was open.
+func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) {
+	was, err := o.change(ctx, id, func(is outcome) outcome {
+		if is == open {
+			return as
+		}
+		return is
+	})
+	return was == open, err
+}
+
+// redeem reports whether this was the first use of a login's code. A later use burns the login.
+func (o outcomes) redeem(ctx context.Context, id string) (bool, error) {
+	was, err := o.change(ctx, id, func(is outcome) outcome {
+		if is == answered {
+			return redeemed
+		}
+		return burnt
+	})
+	return was == answered, err
+}
+
+func (o outcomes) burn(ctx context.Context, id string) error {
+	_, err := o.change(ctx, id, func(outcome) outcome { return burnt })
+	return err
+}

@@ -1,0 +1,125 @@
+// Package recordtext writes records as NDJSON or CSV, with who has signed them. The command line and the connector
+// share it. In both formats a record is one line.
+package recordtext
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// recordLine has the record in a member of its own, so that its members cannot pose as source or signer.
+type recordLine struct {
+	Record    jsontext.Value `json:"record"`
+	Source    string         `json:"source"`
+	File      string         `json:"file"`
+	Signature string         `json:"signature"`
+	Signer    registry.ID    `json:"signer,omitzero"`
+	Reason    grant.Reason   `json:"reason,omitzero"`
+}
+
+// NDJSON returns a function that writes the records of a file as NDJSON.
+func NDJSON(w io.Writer) func(*company.RecordFile) error {
+	out := bufio.NewWriter(w)
+	return func(f *company.RecordFile) error {
+		for _, record := range f.Records {
+			line, err := json.Marshal(recordLine{record, f.Source, f.Name, f.Signature(), f.Signer, grant.ReasonOf(f.Fault)})
+			if err != nil {
+				return err
+			}
+			fmt.Fprintln(out, escapeControls(string(line)))
+		}
+		return out.Flush()
+	}
+}
+
+// CSV returns a function that writes the records of a file as CSV. Its first call also writes the header, and
+// before that the byte order mark if mark is set. Only the shape's members become columns.
+func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
+	columns := columnsOf(sh)
+	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
+	out.Escape = escapeControls
+
+	begun := false
+	return func(f *company.RecordFile) error {
+		if !begun {
+			begun = true
+			if mark {
+				fmt.Fprint(w, table.Mark)
+			}
+			if err := out.WriteHeader(); err != nil {
+				return err
+			}
+		}
+
+		origin := []string{f.Source, f.Signature(), string(f.Signer), string(grant.ReasonOf(f.Fault))}
+		for _, record := range f.Records {
+			if err := out.Write(cellsOf(record, columns), origin); err != nil {
+				return err
+			}
+		}
+		return out.Flush()
+	}
+}
+
+// columnsOf returns the members of a shape that are no objects. Those of an inner object are "a.b".
+func columnsOf(sh shape.Shape) (columns []string) {
+	for _, m := range sh.Members() {
+		if last := len(columns) - 1; last >= 0 && strings.HasPrefix(m.Name, columns[last]+".") {
+			columns = columns[:last]
+		}
+		columns = append(columns, m.Name)
+	}
+	return columns
+}
+
+// cellsOf returns the members of a valid record. A column "a.b" is the member b of the member a.
+func cellsOf(record []byte, columns []string) []string {
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal(record, &members)
+
+	cells := make([]string, len(columns))
+	for i, column := range columns {
+		name, inner, nested := strings.Cut(column, ".")
+		switch value := members[name]; {
+		case nested:
+			cells[i] = cellsOf(value, []string{inner})[0]
+		case value.Kind() == '"':
+			_ = json.Unmarshal(value, &cells[i])
+		default:
+			cells[i] = string(value)
+		}
+	}
+	return cells
+}
+
+// escapeControls writes as \uXXXX what steers a terminal or the direction of writing. JSON keeps its meaning.
+func escapeControls(text string) string {
+	if !strings.ContainsFunc(text, steers) {
+		return text
+	}
+	var b strings.Builder
+	for _, r := range text {
+		if steers(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+func steers(r rune) bool {
+	return (r < ' ' || r > '~') && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
+}

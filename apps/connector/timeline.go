@@ -1,0 +1,63 @@
+package connector
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+)
+
+// keyTimeline is the key of the timelineRow. Backups omit it, and a restore writes a new one.
+const keyTimeline = "history"
+
+// timelineRow distinguishes a store from the company's other stores, so that its backups do not expire theirs.
+type timelineRow struct {
+	ID string `json:"id"` // random
+}
+
+// Timeline returns the timeline of an open connector's store, and creates it if there is none. It writes nothing otherwise, so it
+// works on a full disk or a read-only database.
+func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
+	var row timelineRow
+	err := rows.View(ctx, row.read)
+	if errors.Is(err, storage.ErrNotFound) {
+		err = rows.Update(ctx, func(t storage.Tx) error {
+			if err := t.Lock(keyFormat); err != nil {
+				return err
+			}
+			if _, err := t.Get(keyFormat); err != nil { // a store that has lost its data must stay empty for the restore
+				return err
+			}
+			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first
+				return err
+			}
+			return row.begin(t)
+		})
+	}
+	if err != nil {
+		return lastbackup.Timeline{}, err
+	}
+	return lastbackup.NewTimeline(row.ID), nil
+}
+
+func (row *timelineRow) read(r storage.Reader) error {
+	value, err := r.Get(keyTimeline)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(value, row)
+}
+
+// begin makes row a new timeline, and stores it.
+func (row *timelineRow) begin(t storage.Tx) error {
+	*row = timelineRow{ID: rand.Text()}
+	value, err := json.Marshal(row)
+	if err != nil {
+		return err
+	}
+	return t.Put(keyTimeline, value)
+}

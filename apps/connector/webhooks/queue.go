@@ -1,0 +1,245 @@
+package webhooks
+
+import (
+	"container/list"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// First attempts and retries have separate workers, so that failing customers do not delay the others.
+const (
+	workers    = 32 // for first attempts, and as many for retries
+	minRetries = 4  // the minimum concurrency of retries; each successful retry doubles the concurrency, and each failure halves it
+
+	maxWait    = 5 * time.Minute        // the maximum backoff between an event's retries, which starts at one second
+	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded
+	minOutage  = time.Minute            // how long all attempts must fail to count as an outage
+)
+
+// queue orders the pending events of one application. A customer's line is always in exactly one state: held by a
+// worker, in a ready list, or waiting for its retry timer.
+type queue struct {
+	deliver func(ctx context.Context, id string) (taken bool, wait time.Duration)
+
+	mu           sync.Mutex
+	lines        map[registry.ID]*line
+	first, retry ready
+	down         time.Time // the time of the first failure since the last success, or zero
+}
+
+// line is the pending events of one customer.
+type line struct {
+	customer   registry.ID
+	ids        []string
+	revocation string    // the ID of the last revocation in ids, if any
+	failures   int       // failed attempts for the first event
+	failed     time.Time // the time of the first of those attempts
+	timer      *time.Timer
+	deferred   bool          // the timer was set by Retry-After
+	place      *list.Element // in one of the lists, or nil
+}
+
+// urgent reports whether a revocation waits in the line.
+func (l *line) urgent() bool { return l.ids[0] <= l.revocation }
+
+// ready holds the lines that are waiting for a worker. Urgent lines go first, and each list is first in, first out.
+type ready struct {
+	urgent, others list.List
+	busy, width    int // the current and the maximum number of workers for these lines
+	changed        *sync.Cond
+}
+
+func (r *ready) push(l *line) {
+	if l.urgent() {
+		l.place = r.urgent.PushBack(l)
+	} else {
+		l.place = r.others.PushBack(l)
+	}
+	r.changed.Signal()
+}
+
+// promote moves a line that has just become urgent.
+func (r *ready) promote(l *line) {
+	r.others.Remove(l.place)
+	r.push(l)
+}
+
+func newQueue(deliver func(context.Context, string) (bool, time.Duration)) *queue {
+	q := &queue{deliver: deliver, lines: map[registry.ID]*line{}}
+	q.first = ready{width: workers, changed: sync.NewCond(&q.mu)}
+	q.retry = ready{width: minRetries, changed: sync.NewCond(&q.mu)}
+	return q
+}
+
+func (q *queue) add(events []customers.Pending) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, e := range events {
+		l := q.lines[e.Customer]
+		if l == nil {
+			l = &line{customer: e.Customer, ids: []string{e.ID}}
+			q.lines[e.Customer] = l
+			q.first.push(l)
+		} else {
+			l.ids = append(l.ids, e.ID)
+		}
+
+		if e.Type != customers.EventRevoked {
+			continue
+		}
+		wasUrgent := l.urgent()
+		l.revocation = e.ID
+		switch {
+		case l.place == nil:
+			q.wake(l)
+		case wasUrgent:
+		case l.failures == 0:
+			q.first.promote(l)
+		default:
+			q.retry.promote(l)
+		}
+	}
+}
+
+// wake cancels a line's backoff, unless the application requested the wait with Retry-After.
+func (q *queue) wake(l *line) {
+	if l.timer != nil && !l.deferred && l.timer.Stop() {
+		q.retry.push(l)
+	}
+}
+
+// noteOutcome wakes all lines at the first success after an outage. It ignores failures shorter than minOutage, or any
+// success would cancel the backoff of the lines that keep failing.
+func (q *queue) noteOutcome(taken bool) {
+	if q.down.IsZero() {
+		q.down = time.Now()
+	}
+	if !taken {
+		return
+	}
+
+	if time.Since(q.down) >= minOutage {
+		for _, l := range q.lines {
+			q.wake(l)
+		}
+	}
+	q.down = time.Time{}
+}
+
+func (q *queue) run(ctx context.Context) {
+	var running sync.WaitGroup
+	for range workers {
+		running.Go(func() { q.work(ctx, &q.first, 0) })
+		running.Go(func() { q.work(ctx, &q.retry, retryPause) })
+	}
+
+	<-ctx.Done()
+	q.mu.Lock()
+	q.first.changed.Broadcast()
+	q.retry.changed.Broadcast()
+	q.mu.Unlock()
+	running.Wait()
+
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, l := range q.lines {
+		if l.timer != nil {
+			l.timer.Stop()
+		}
+	}
+}
+
+func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
+	for {
+		l, id := q.next(ctx, from)
+		if l == nil {
+			return
+		}
+
+		taken, wait := q.deliver(ctx, id)
+		q.settle(l, taken, wait)
+		if !taken {
+			timeutil.Sleep(ctx, pause)
+		}
+
+		q.mu.Lock()
+		from.busy--
+		q.mu.Unlock()
+	}
+}
+
+// next waits for a line, and returns it with its first event. It returns nil once ctx has ended.
+func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for (from.urgent.Len()+from.others.Len() == 0 || from.busy >= from.width) && ctx.Err() == nil {
+		from.changed.Wait()
+	}
+	if ctx.Err() != nil {
+		return nil, ""
+	}
+
+	from.busy++
+	lines := &from.urgent
+	if lines.Len() == 0 {
+		lines = &from.others
+	}
+	l := lines.Remove(lines.Front()).(*line)
+	l.place = nil
+	return l, l.ids[0]
+}
+
+func (q *queue) settle(l *line, taken bool, wait time.Duration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	q.noteOutcome(taken)
+	switch {
+	case l.failures == 0: // a first attempt
+	case !taken:
+		q.retry.width = max(q.retry.width/2, minRetries)
+	case q.retry.width < workers:
+		q.retry.width = min(q.retry.width*2, workers)
+		q.retry.changed.Broadcast()
+	}
+
+	switch {
+	case !taken:
+		if l.failures == 0 {
+			l.failed = time.Now()
+		}
+		backoff := min(time.Second<<min(l.failures, 10), maxWait)
+		l.deferred = wait > 0
+		l.timer = time.AfterFunc(max(wait, backoff), func() {
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			q.retry.push(l)
+		})
+		l.failures++
+	case len(l.ids) == 1:
+		delete(q.lines, l.customer)
+	default:
+		l.ids = l.ids[1:]
+		l.failures = 0
+		q.first.push(l)
+	}
+}
+
+// backlog returns the number of pending events, the oldest one, and whether any has been failing for failingAfter.
+func (q *queue) backlog() (n int, oldest customers.Pending, failing bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, l := range q.lines {
+		failing = failing || l.failures > 0 && time.Since(l.failed) >= failingAfter
+		n += len(l.ids)
+		if oldest.ID == "" || l.ids[0] < oldest.ID {
+			oldest = customers.Pending{ID: l.ids[0], Customer: l.customer}
+		}
+	}
+	return n, oldest, failing
+}

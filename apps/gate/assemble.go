@@ -1,0 +1,148 @@
+package gate
+
+import (
+	"net/http"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/erase"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/maintenance"
+	"github.com/dcann/dcann/apps/gate/internal/news"
+	"github.com/dcann/dcann/apps/gate/internal/ownership"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/tokens"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
+func (g *Gate) assemble() {
+	g.assembleAccess()
+	g.assembleFiles()
+	g.assembleCustomers()
+	g.assembleRouter()
+}
+
+// assembleAccess builds the parts that decide who may do what.
+func (g *Gate) assembleAccess() {
+	c := g.config
+	s := g.store
+	now := g.now
+	_, exclusive := c.Rows.(storage.Exclusive)
+
+	g.parties = parties.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
+	g.provider = &parties.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID}
+
+	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
+	g.access = &grants.Checker{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider, Receipts: g.receipts,
+		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnly(c.ReadOnly)}
+	g.grants = &grants.Set{Exclusive: exclusive, Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
+		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
+	g.news = &news.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
+
+	g.secrets = &tokens.Secrets{Store: s, Guard: g.guard, Provider: g.provider, Now: now}
+	g.tokens = &tokens.Service{Store: s, Parties: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}
+}
+
+// assembleFiles builds the parts that store, check and delete files.
+func (g *Gate) assembleFiles() {
+	c := g.config
+	s := g.store
+	now := g.now
+
+	g.ownership = &ownership.Claim{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
+		TakesOver: !c.AcceptLoss.IsZero()}
+	g.trash = &trash.Bin{Store: s, Now: now, Provider: g.provider, ByInvitation: c.Invitations}
+	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
+	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now}
+	g.health.upstream = g.upstream
+	g.orphans = &files.Orphans{Store: s, Blobs: c.Blobs, Upstream: g.upstream, Provider: c.Provider}
+
+	g.backend = &files.BlobBackend{Store: s, Blobs: c.Blobs, Damages: g.damages, Trash: g.trash, Now: now,
+		Limits: c.Limits.quota(), Provider: c.Provider}
+	if c.Upstream != nil {
+		g.backend = files.UpstreamBackend{UpstreamFolders: g.upstream}
+	}
+	g.files = &files.Set{Store: s, Backend: g.backend, Access: g.access, Now: now,
+		Limits: files.AppendLimits{Files: c.Limits.AppendFiles, Bytes: c.Limits.AppendBytes}}
+}
+
+// assembleCustomers builds the parts that manage customers and their places, and the routine work on them.
+func (g *Gate) assembleCustomers() {
+	c := g.config
+	s := g.store
+	now := g.now
+
+	deleter := files.NewDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
+
+	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
+	acceptor := &places.Acceptor{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
+	g.reacceptor = &places.Reacceptor{Store: s, Parties: g.parties, Provider: g.provider, Acceptor: acceptor,
+		Ownership: g.ownership}
+	g.moves = &places.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
+		Upstream: c.Upstream != nil}
+	g.places = &places.Set{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
+		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
+		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
+
+	cleanup := &erase.Cleanup{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
+	cleanup.Wiper, _ = c.Rows.(storage.Wiper)
+	eraser := &erase.Eraser{Store: s, Parties: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
+		Deleter: deleter, Orphans: g.orphans, Cleanup: cleanup, Now: now}
+
+	g.meter = accounts.NewMeter(s, now, g.provider.EarliestNow)
+	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,
+		Grants: g.grants, Trash: g.trash, Places: g.places, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
+		Retention: &grants.Retention{Store: s, Now: g.provider.EarliestNow, Keep: c.KeepGrants}, Now: now}
+
+	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
+		orphans: g.orphans, eraser: eraser, maintenance: g.maintenance, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
+}
+
+func (g *Gate) assembleRouter() {
+	c := g.config
+	issuers := parties.NewIssuers(g.provider)
+	limiter := &uploads.Limiter{MaxFileBytes: c.Limits.FileBytes, HasRoom: c.HasRoom}
+
+	routes := &router{
+		provider: g.provider,
+		issuers:  issuers,
+		handlers: &handlers{provider: g.provider, issuers: issuers, tokens: g.tokens, receipts: g.receipts, grants: g.grants,
+			trash: g.trash, news: g.news, places: g.places, moves: g.moves, now: g.now, features: g.features(),
+			config: &g.config},
+		data: &dataHandlers{store: g.store, access: g.access, tokens: g.tokens, uploads: limiter, backend: g.backend,
+			files: g.files, moves: g.moves, upstream: c.Upstream != nil},
+		meter:    g.meter,
+		readOnly: rows.ReadOnly(c.ReadOnly),
+		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
+		requests: parties.Rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
+		now:      g.now,
+		log:      c.Log,
+		onAnswer: c.OnAnswer,
+	}
+	g.handler = requestlog.Handler(http.HandlerFunc(routes.serve), c.Log)
+}
+
+// features returns what the gate always lists in its metadata.
+func (g *Gate) features() (all []vault.Feature) {
+	if g.config.Revocations != "" {
+		all = append(all, vault.FeatureJournal)
+	}
+	all = append(all, vault.FeatureMark, vault.FeatureMoves, vault.FeatureNews, vault.FeatureRewind,
+		vault.FeatureShapes, vault.FeatureSubscribe)
+	if !g.config.NoNotices {
+		all = append(all, vault.FeatureNotices)
+	}
+	if g.config.Upstream == nil {
+		all = append(all, vault.FeatureDigests, vault.FeatureTimes, vault.FeatureDeleted)
+	}
+	return all
+}

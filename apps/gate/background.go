@@ -1,0 +1,96 @@
+package gate
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/news"
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
+func (g *Gate) startBackground(ctx context.Context) {
+	g.startMaintenance(ctx)
+	g.stopped.Go(func() { g.ownership.KeepMarking(ctx) })
+	g.stopped.Go(func() { g.ownership.KeepPruning(ctx) })
+	g.startNews(ctx)
+	if g.config.Upstream != nil {
+		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
+		g.stopped.Go(func() { g.upstream.RecordFirstFolders(ctx) })
+	}
+
+	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
+	g.stopped.Go(func() { g.guard.KeepSavingMarker(ctx) })
+	g.stopped.Go(func() {
+		g.every(ctx, time.Second, func(ctx context.Context) error {
+			_, _ = g.guard.Check(ctx) // Ready reports a failure
+			return nil
+		})
+	})
+	g.stopped.Go(func() {
+		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
+			g.provider.Watch(ctx)
+			_ = g.secrets.Share(ctx) // Ready reports a store that fails
+			return nil
+		})
+	})
+
+	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.Recount) })
+	g.stopped.Go(func() {
+		if timeutil.Sleep(ctx, damage.ScrubDelay) {
+			g.every(ctx, time.Minute, damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
+		}
+	})
+}
+
+// startMaintenance gives each kind of maintenance its own goroutine, so that none waits for another.
+func (g *Gate) startMaintenance(ctx context.Context) {
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunJobs) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropAssertions) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
+	g.startPasses(ctx, g.maintenance.Passes())
+	g.startPasses(ctx, g.reacceptor.Passes())
+}
+
+func (g *Gate) startPasses(ctx context.Context, all []passes.Pass) {
+	polling := make(chan struct{}, 1)
+	for _, p := range all {
+		runner := &passes.Runner{Pass: p, Store: g.store, Journal: g.journal.ID(), Now: g.now, Polling: polling}
+		g.stopped.Go(func() { g.every(ctx, p.Poll, runner.Resume) })
+	}
+}
+
+// startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
+func (g *Gate) startNews(ctx context.Context) {
+	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.news.CountMarked) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.CountAll) })
+
+	if g.config.NoNotices {
+		return
+	}
+	options := news.NotifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
+	n := news.NewNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
+		return g.parties.Get(ctx, company).WithMaxAge(g.config.Outage, g.now())
+	})
+	g.stopped.Go(func() {
+		defer n.Close()
+		g.store.NoticeQueue.Serve(ctx, n.Deliver)
+	})
+}
+
+// every runs work now, and again after each pause, until ctx is cancelled. It logs failures.
+func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context.Context) error) {
+	for {
+		if err := work(ctx); err != nil && ctx.Err() == nil {
+			g.config.Log.Error("background work of the gate failed", "error", err)
+		}
+		if !timeutil.Sleep(ctx, pause) {
+			return
+		}
+	}
+}

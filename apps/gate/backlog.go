@@ -1,0 +1,77 @@
+package gate
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/erase"
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+)
+
+// Backlog says how far the background work on a gate's store is.
+type Backlog struct {
+	Erasures int // erased customers whose remains are still searched for
+	Passes   []PassProgress
+}
+
+// PassProgress describes the current or last run of a pass: background work that walks a whole store.
+type PassProgress struct {
+	Name    string
+	Running bool
+	Began   time.Time
+	Items   int64 // the rows or files that the run has visited
+}
+
+// lateErasure is how long an erasure may wait before the gate warns.
+const lateErasure = 7 * day
+
+func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
+	customers := map[string]bool{}
+	for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
+		err := rows.Each(ctx, s, queue, func(_ string, w erase.Waiting) error {
+			customers[w.Customer] = true
+			return nil
+		})
+		if err != nil {
+			return b, err
+		}
+	}
+	b.Erasures = len(customers)
+
+	err := s.View(ctx, func(t *rows.Txn) error {
+		for _, e := range rows.Scan[passes.Row](t, rows.PrefixPass, "", rows.PageSize) {
+			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
+		}
+
+		var row rows.Scrub
+		if t.Get(rows.KeyScrub, &row) {
+			b.Passes = append(b.Passes, PassProgress{"scrub", row.After != "", rows.TimeOrZero(row.Began), row.Checked})
+		}
+		return nil
+	})
+	return b, err
+}
+
+// backlogWarnings returns the lines for Gate.Ready about work that is late.
+func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
+	_ = s.View(ctx, func(t *rows.Txn) error { // Ready has checked the store
+		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
+			oldest := rows.Scan[erase.Waiting](t, queue, "", 1)
+			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {
+				all = append(all, "the search for an erased customer's remains has not finished within a week: look for failures in the log")
+				break
+			}
+		}
+
+		var row rows.Scrub
+		t.Get(rows.KeyScrub, &row)
+		if row.After != "" && row.Began != 0 && now.Sub(time.Unix(row.Began, 0)) > scrubEvery {
+			all = append(all, fmt.Sprintf("the check of all files takes longer than scrub-files-every, %s: "+
+				"look for failures in the log, or raise that setting", scrubEvery))
+		}
+		return nil
+	})
+	return all
+}

@@ -1,0 +1,196 @@
+package gate_test
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const year = 365 * 24 * time.Hour
+
+// clockScene has a gate whose clock can differ from the registry's.
+type clockScene struct {
+	*scene
+	offset atomic.Int64
+}
+
+func newClockScene(t *testing.T) *clockScene {
+	s := new(clockScene)
+	s.scene = newScene(t, func(c *gate.Config) {
+		right := c.Resolver.Now
+		c.Resolver.Now = func() time.Time { return right().Add(time.Duration(s.offset.Load())) }
+		c.KeepGrants = 30 * 24 * time.Hour
+	})
+	return s
+}
+
+func (s *clockScene) trash() []vault.Deleted {
+	s.Helper()
+	return must(s.holder().Deleted(s.Context()))
+}
+
+func TestClockAheadDestroysNothing(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		ctx := t.Context()
+		s := newClockScene(t)
+		live := s.giveGrant(nil)
+		revoked := s.giveGrant(nil)
+		must(s.holder().Revoke(ctx, revoked.Name))
+		s.noError(s.put("b.txt", "first"))
+		s.noError(s.put("b.txt", "second"))
+		unused := must(s.holder().Place(ctx, "unused", ""))
+		code, _ := s.invite(gate.Profile{})
+		events := s.events(s.holder())
+		reader := s.shopSession(live)
+		must(reader.Token(ctx))
+
+		// One gate sees the jump, and another starts during it, without any proof.
+		s.offset.Store(int64(year))
+		s.noError(s.vault.Gate.Sweep(ctx))
+		s.noError(s.vault.Sibling().Sweep(ctx))
+		s.equal("a read fails during the jump", s.read(reader) != nil, true)
+
+		s.offset.Store(0)
+		s.Refresh()
+		s.equal("receipts", s.events(s.holder()), events)
+		s.noError(s.read(s.shopSession(live)))
+		s.equal("versions in the trash", len(s.trash()), 1)
+		s.equal("path of the unused place", must(s.holder().Place(ctx, "unused", "")).Path, unused.Path)
+		must(s.Passport().At(s.vault).Place(ctx, "new", code))
+
+		// Once the registry confirms the time, everything ends.
+		s.Pass(year)
+		s.noError(s.vault.Gate.Sweep(ctx))
+		s.equal("versions in the trash after a real year", len(s.trash()), 0)
+		s.equal("receipts after a real year", s.events(s.holder()), "")
+	})
+}
+
+func TestClockBehindDoesNotShortenTrash(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newClockScene(t)
+		s.offset.Store(int64(-year))
+		s.noError(s.vault.Gate.RemovePlace(t.Context(), s.path))
+
+		s.offset.Store(0)
+		s.Refresh()
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("places in the trash", len(s.trash()), 1)
+	})
+}
+
+// Each month gets its peak of stored bytes from a pass, which a wrong clock must neither repeat nor put off.
+func TestWrongClockChangesNoBill(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		const month = 31 * 24 * time.Hour
+		s := newClockScene(t)
+		sweepAt := func(offset time.Duration) {
+			s.offset.Store(int64(offset))
+			s.noError(s.vault.Gate.Sweep(t.Context()))
+		}
+		peakIn := func(at time.Time) int64 {
+			months := must(s.vault.Gate.Customers().Get(t.Context(), s.alice.ID)).Months
+			i := slices.IndexFunc(months, func(u gate.Usage) bool { return u.Month == at.UTC().Format("2006-01") })
+			s.equal("the month has a bill", i >= 0, true)
+			return months[i].Peak
+		}
+
+		first := s.Now()
+		sweepAt(0)
+		s.Pass(month)
+		s.noError(s.put("b.txt", "more"))
+		sweepAt(0)
+		sweepAt(-month)
+		s.equal("peak of the closed month", peakIn(first), int64(len("hello")))
+
+		sweepAt(year)
+		s.offset.Store(0)
+		s.Pass(month)
+		sweepAt(0)
+		s.equal("peak of a month without traffic", peakIn(s.Now()), int64(len("hellomore")))
+	})
+}
+
+func TestExpiredGrantIsRefusedWithoutRegistry(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newClockScene(t)
+		g := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 600 })
+		s.noError(s.read(s.shopSession(g)))
+
+		for _, id := range []registry.ID{s.vault.ID, s.shop.ID, s.alice.ID} {
+			s.World.Fail(id, gatetest.Down)
+		}
+		s.Pass(11 * time.Minute)
+		s.wantReason(grant.Expired, s.read(s.shopSession(g)))
+	})
+}
+
+func TestEraseBegunWithClockAheadIsFinished(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		ctx := t.Context()
+		s := newClockScene(t)
+		g := s.giveGrant(nil)
+		blobs := func() int { return len(s.blobNames()) }
+		s.equal("blobs", blobs(), 1)
+
+		s.offset.Store(int64(year))
+		s.noError(s.vault.Gate.MarkErasing(ctx, s.alice.ID))
+		s.offset.Store(0)
+		s.Pass(11 * time.Minute)
+		s.noError(s.vault.Gate.Sweep(ctx))
+
+		s.equal("blobs after the erase", blobs(), 0)
+		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
+	})
+}
+
+func TestEraseWaitsForNoProof(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newClockScene(t)
+		s.giveGrant(nil)
+
+		s.offset.Store(int64(year))
+		must(s.vault.Sibling().Customers().Erase(t.Context(), s.alice.ID))
+		s.equal("blobs after the erase", len(s.blobNames()), 0)
+	})
+}
+
+func (s *clockScene) blobNames() (names []string) {
+	s.Helper()
+	s.noError(s.vault.Config.Blobs.(storage.Lister).List(s.Context(), func(name string) error {
+		names = append(names, name)
+		return nil
+	}))
+	return names
+}
+
+func TestLateSuccessorIsRefused(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		ctx := t.Context()
+		s := newScene(t, nil)
+		old := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 3600 })
+		successor := func() *grant.Grant {
+			c := old.Successor(s.Now())
+			c.Exp = c.Iat + 24*3600
+			return must(c.Sign(s.alice.Grant))
+		}
+		timely := successor()
+
+		s.Pass(2 * time.Hour)
+		s.noError(s.vault.Gate.Sweep(ctx))
+		s.wantReason(grant.Expired, errOf(s.holder().Deposit(ctx, successor())))
+
+		must(s.holder().Deposit(ctx, timely))
+		must(s.holder().Replace(ctx, old.Name, timely))
+		s.wantReason(grant.Replaced, s.read(s.shopSession(old)))
+		s.noError(s.read(s.shopSession(timely)))
+	})
+}

@@ -1,0 +1,147 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/erase"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/maintenance"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file has the provider's operations on customers: invite, list, change, block and purge.
+//
+// A customer's account is the row with their usage and status. The trash keeps deleted files for some days. An upstream is
+// an existing storage server behind the gate. Blocks, purges and erases are also written to the journal, a file outside the
+// store, which is replayed if the store is restored from a backup or loses commits (a rollback).
+
+// Customers has a provider's operations on its customers. A rejected operation returns a *grant.Error with a reason of
+// package vault.
+type Customers struct {
+	store       rows.Store
+	invitations *accounts.Invitations
+	meter       *accounts.Meter
+	parties     *parties.Resolver
+	trash       *trash.Bin
+	orphans     *files.Orphans
+	eraser      *erase.Eraser
+	maintenance *maintenance.Sweeper
+	now         func() time.Time
+	readOnly    rows.ReadOnly
+}
+
+// Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
+func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
+	if err := cs.readOnly.Check(); err != nil {
+		return "", Invitation{}, err
+	}
+
+	code, added, err := cs.invitations.Add(ctx, valid, accounts.Profile(profile))
+	return code, invitationOf(added), err
+}
+
+// EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
+func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) error) error {
+	return cs.invitations.Each(ctx, func(i accounts.Invitation) error { return fn(invitationOf(i)) })
+}
+
+// Cancel removes an open or expired invitation by its id.
+func (cs *Customers) Cancel(ctx context.Context, id string) error {
+	return cs.invitations.Cancel(ctx, id)
+}
+
+// Each calls fn for each customer after a passport, or for all if after is empty. It goes in the order of passports, and stops at
+// the first error. On its way, it asks the registries which customers have closed their passports or moved away, for at most 100 a
+// second. The traffic of other gates is up to a minute old.
+func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Customer) error) error {
+	if err := cs.meter.Save(ctx); err != nil {
+		return err
+	}
+
+	departures := accounts.Departures{Store: cs.store, Parties: cs.parties, Now: cs.now}
+	return departures.Each(ctx, after, func(id registry.ID, unchecked bool) error {
+		c, err := cs.read(ctx, id)
+		if errors.Is(err, vault.NotFound) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+
+		c.Unchecked = unchecked
+		return fn(c)
+	})
+}
+
+// Get returns one customer, as Each would, but asks no registry.
+func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
+	if err := cs.meter.Save(ctx); err != nil {
+		return Customer{}, err
+	}
+	return cs.read(ctx, passport)
+}
+
+func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
+	err := cs.store.View(ctx, func(t *rows.Txn) error {
+		a := t.Account(passport)
+		row := accounts.ReadCustomer(t, passport)
+		if !a.Customer {
+			return accounts.NoCustomer(passport)
+		}
+
+		c = Customer{Passport: passport, Alias: Alias(passport), Profile: Profile(row.Profile), Status: "active",
+			Since: rows.TimeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
+			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
+
+		switch {
+		case a.Erasing:
+			c.Status = "erasing"
+		case a.Blocked:
+			c.Status = "blocked"
+		case a.Removed:
+			c.Status = "removed"
+		case a.Live.Places == 0 || row.IsAway():
+			c.Status = "left"
+		}
+
+		for _, e := range rows.Scan[accounts.MonthRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
+			e.Value.Month = strings.Clone(e.Key)
+			c.Months = append(c.Months, Usage(e.Value))
+		}
+		c.Away = absencesOf(row, a, c.Months)
+		return nil
+	})
+	return c, err
+}
+
+// Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
+func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
+	return accounts.UpdateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
+		row := accounts.ReadCustomer(t, passport)
+		edit((*Profile)(&row.Profile))
+		t.Put(rows.PrefixCustomer+string(passport), row)
+		return cmp.Or(cs.readOnly.Check(), row.Profile.Check())
+	})
+}
+
+// Purge permanently removes the versions that a customer has deleted or overwritten so far, which frees quota. It has no
+// HTTP route, because a thief with the customer's device could then destroy the data. A restore with the journal purges the
+// same versions again.
+func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
+	if err := cs.readOnly.Check(); err != nil {
+		return err
+	}
+	if _, err := cs.read(ctx, passport); err != nil {
+		return err
+	}
+
+	return cs.trash.PurgeAll(ctx, passport)
+}

@@ -1,0 +1,241 @@
+package gate
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/tokens"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file serves customers' files over HTTP. It decides who is asking and whether they may, and leaves the transfer to the
+// backend. That is either the gate's own blob storage, or an upstream: an existing storage server behind the gate.
+
+// dataHandlers answer the HTTP requests for files and folders. A request comes from the holder (the data's owner), from a company
+// that has her permission (a grant), or from anyone if she has made an open grant, which lets everybody read.
+type dataHandlers struct {
+	store   rows.Store
+	access  *grants.Checker
+	tokens  *tokens.Service
+	uploads *uploads.Limiter
+	backend files.Backend
+	files   *files.Set
+	moves   *places.Moves
+
+	upstream bool // the files are at an upstream
+}
+
+// serve chooses the handler by the request's token and method. route is the URL's path, relative to the gate's base URL.
+//
+// route is decoded once, so the %2F of a generated client is a slash in it. Never decode it again, or clean it: the access
+// check and the backend must see the same path.
+func (h *dataHandlers) serve(c *call, route string) error {
+	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
+	b, err := h.tokens.Open(c.r.Context(), c.caller().Authorization)
+	name, isGrant := b.Grant()
+	switch {
+	case reading && errors.Is(err, grants.ErrNoToken):
+		return h.readOpen(c, route)
+	case err != nil:
+		return err
+	case isGrant && reading:
+		return h.readGranted(c, name, b.Key, route)
+	case isGrant:
+		return h.appendGranted(c, name, b.Key, route)
+	}
+	return h.ownData(c, route, reading)
+}
+
+// ownData answers a holder's request for their own files. Each strand (part) of a holder's data has its own folder, called a
+// place. The holder may use a place even before her registry record lists it.
+func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	c.holder = who.ID
+
+	at, err := h.files.Locate(c.r.Context(), who.ID, route)
+	if err != nil {
+		return err
+	}
+
+	// A name such as "é" has two Unicode spellings. A read finds the file under either. A write does so only if it asks,
+	// because older wallets copy both spellings as separate files when they move a strand, and one must not overwrite the
+	// other.
+	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
+		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
+			return err
+		}
+	}
+
+	writable := func() error { return h.moves.Writable(c.r.Context(), at) }
+	stillAuthorized := func() error {
+		_, err := h.tokens.Verify(c.r.Context(), c.from, tokens.RecentProof, who.Token)
+		return err
+	}
+
+	w := &transfer{call: c}
+
+	// A move to another vault freezes the place. The blob backend checks that when it commits. A write to an upstream is
+	// outside any transaction, so check now, and again before the response begins.
+	if !reading && h.upstream {
+		if err := writable(); err != nil {
+			return err
+		}
+		w.begin = writable
+	}
+	w.Watch(nil, stillAuthorized) // nil: a holder has no grant that could end
+
+	switch method := c.r.Method; {
+	case reading:
+		if h.upstream {
+			files.ShowRevision(c.r.Context(), h.store, at, c.w.Header())
+		}
+		return w.result(h.backend.Read(w, c.r, at))
+	case at.Folder() || method == http.MethodPost:
+		c.w.Header().Set("Allow", "GET, HEAD")
+		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
+			"send PUT or DELETE to the URL of a file")
+	case method == http.MethodDelete:
+		return w.result(h.backend.Write(w, c.r, at, nil)) // a write without a body deletes
+	case who.Account.Blocked:
+		return rows.ErrBlocked
+	}
+
+	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), who.Token.Key)
+	if err != nil {
+		return err
+	}
+	defer body.End()
+	c.upload = body
+	body.Watch(nil, func() error {
+		if err := stillAuthorized(); err != nil {
+			return err
+		}
+		return writable()
+	})
+	err = h.backend.Write(w, c.r, at, body)
+	return body.Result(w.result(err))
+}
+
+// readDeleted answers GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its place has moved to
+// another vault.
+func (h *dataHandlers) readDeleted(c *call, id string) error {
+	ctx := c.r.Context()
+	who, err := h.tokens.Client(ctx, c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	c.holder = who.ID
+
+	var d rows.TrashItem
+	blobs, hasTrash := h.backend.(*files.BlobBackend) // an upstream has none
+	if _, err := h.store.Read(ctx, rows.PrefixTrash+string(who.ID)+"/"+id, &d); err != nil {
+		return err
+	}
+	if !hasTrash || d.Name == "" { // no such item, or a whole place
+
+		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was restored already, or is over four days old")
+	}
+
+	w := &transfer{call: c}
+	w.Watch(nil, func() error {
+		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
+		return err
+	})
+	err = blobs.Serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
+	if why, damaged := errors.AsType[damage.Kind](err); damaged {
+		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
+	}
+	return w.result(err)
+}
+
+// readGranted answers a read under a grant, and writes its receipt.
+func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
+	ctx := c.r.Context()
+	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.PathContaining(route))
+	if err != nil {
+		return err
+	}
+	return h.read(c, a, route, func() error { return h.access.RecordRead(ctx, a) })
+}
+
+// readOpen answers a read without a token, if an open grant allows it. It writes no receipt.
+func (h *dataHandlers) readOpen(c *call, route string) error {
+	a, err := h.access.AuthorizeOpen(c.r.Context(), route)
+	if err != nil {
+		return err
+	}
+	return h.read(c, a, route, func() error {
+		c.w.Header().Add("Link", "<"+a.Row.Content.Terms.URI+`>; rel="license"`)
+		return nil
+	})
+}
+
+// read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
+func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func() error) error {
+	c.holder = a.Row.Content.Iss
+	at, err := rows.TargetOf(a.Row.Content.Iss, a.Facts.Path, route)
+	p := a.Row.Content.Permission
+
+	// A grant with shapes covers only certain kinds of records, which files.ReadFiltered selects by their exact names.
+	if err == nil && len(p.Shapes) == 0 {
+		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
+	}
+	if err != nil {
+		return err
+	}
+
+	w := &transfer{call: c, begin: begin}
+	w.Watch(h.access.TransferChecks(c.r.Context(), a))
+	if len(p.Shapes) > 0 {
+		return w.result(files.ReadFiltered(w, c.r, h.backend, at, p))
+	}
+	return w.result(h.backend.Read(w, c.r, at))
+}
+
+// appendGranted answers any request under a grant that is not a read. Only a POST can succeed.
+func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
+	ctx := c.r.Context()
+	action := grant.Append
+	if c.r.Method != http.MethodPost {
+		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
+	}
+	a, err := h.access.Authorize(ctx, name, key, action, grants.PathContaining(route))
+	if err != nil {
+		return err
+	}
+	if route != a.Facts.Path+"/" {
+		return grant.Errorf(grant.OutsideGrant, "cannot POST to a path inside a strand: post to the strand's location itself, "+
+			"and the vault chooses the file's name")
+	}
+
+	fileName, err := files.RecordsName(c.r.URL.Query(), a.Row.Content.Permission)
+	if err != nil {
+		return err
+	}
+
+	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), key)
+	if err != nil {
+		return err
+	}
+	defer body.End()
+	c.holder = a.Row.Content.Iss
+	c.upload = body
+
+	at, receipt, err := h.files.Append(ctx, a, fileName, body)
+	if err != nil {
+		return err
+	}
+	c.w.Header().Set("Location", c.issuer.URL+at.Route())
+	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.Name, Receipt: receipt})
+}

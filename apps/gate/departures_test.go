@@ -1,0 +1,107 @@
+package gate_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+)
+
+// A customer is billed as active up to the month in which the last place (folder) goes out of use, and as "left" after
+// it. Alice joins in January 2000, where synctest's clock starts, and acts in February. In April, the provider bills all
+// four months.
+func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
+	t.Parallel()
+	const stays, leaves = "active active active active", "active active left left"
+	deletePlace := func(s *journalScene) { s.noError(s.holder().DeletePlace(s.Context(), "purchases", s.path)) }
+	addPlace := func(s *journalScene) { s.alice.AddStrand(s.vault, "other", registry.Granted) }
+	var rollBack func(bool)
+	for name, c := range map[string]struct {
+		february, april func(*journalScene) // what happens in that month
+		bills           string              // the wanted status in each month
+	}{
+		"deletes her last place": {february: deletePlace, april: nil, bills: leaves},
+		"moves without telling the gate": {
+			// Swapping the strand for nothing removes it from the passport.
+			february: func(s *journalScene) { s.alice.Swap(s.strand.Digest, "") },
+			april:    nil,
+			bills:    leaves,
+		},
+		"deactivates the passport": {february: func(s *journalScene) { s.alice.Deactivate() }, april: nil, bills: leaves},
+		"comes back":               {february: deletePlace, april: addPlace, bills: "active active left active"},
+		"keeps another place": {
+			february: func(s *journalScene) {
+				addPlace(s)
+				deletePlace(s)
+			},
+			april: nil,
+			bills: stays,
+		},
+		"brings her place back": {
+			february: func(s *journalScene) {
+				deletePlace(s)
+
+				// The empty name stands for the deleted place itself.
+				s.undelete("")
+			},
+			april: nil,
+			bills: stays,
+		},
+		"has an unreachable home": {
+			february: func(s *journalScene) { s.World.Fail(s.alice.ID, gatetest.Down) },
+			april:    nil,
+			bills:    stays,
+		},
+		"leaves before a rollback": {
+			february: func(s *journalScene) {
+				rollBack = s.snapshot()
+				deletePlace(s)
+			},
+			april: func(s *journalScene) {
+				rollBack(withReconnect)
+				s.checkForRollback()
+			},
+			bills: leaves,
+		},
+		"leaves under an earlier release": {
+			february: func(s *journalScene) {
+				deletePlace(s)
+
+				// Earlier releases kept no customer row.
+				s.noError(s.rows.Update(s.Context(), func(tx storage.Tx) error { return tx.Delete("m/" + string(s.alice.ID)) }))
+			},
+			april: nil,
+			bills: leaves,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newJournalScene(t, nil)
+
+				// Day 40 is in February, and day 100 is in April.
+				s.Pass(40 * day)
+				c.february(s)
+				s.Pass(5 * day)
+				s.noError(s.vault.Gate.Sweep(t.Context()))
+				s.Pass(55 * day)
+				if c.april != nil {
+					c.april(s)
+				}
+
+				// Alice is the only customer.
+				var bills []string
+				s.noError(s.vault.Gate.Customers().Each(t.Context(), "", func(c gate.Customer) error {
+					bills = append(bills, c.StatusIn("2000-01"), c.StatusIn("2000-02"), c.StatusIn("2000-03"), c.StatusIn("2000-04"))
+					s.equal("unchecked", c.Unchecked, name == "has an unreachable home")
+					return nil
+				}))
+
+				s.equal("status by month", strings.Join(bills, " "), c.bills)
+				s.equal("status", s.customer().Status, bills[3])
+			})
+		})
+	}
+}

@@ -1,0 +1,42 @@
+// Package gate is the access control of a vault: an http.Handler that stores grants, and lets through exactly what they
+// allow (apps/DESIGN.md, section 7). Package registry/vault has its routes and a client. The command dcann gate runs it.
+//
+// A gate keeps its state in a storage.Rows. Files are in a storage.Blobs, or at an upstream: an existing storage server
+// behind the gate. Several gates of one provider may share both. A gate keeps nothing in memory that a request depends on,
+// except proved records, and revocations that the store has failed to save.
+//
+// # Terms
+//
+//   - The holder owns a passport and its data. The grantee is the company that a grant is for. The provider runs the gate.
+//   - A place is the folder of one strand of a holder.
+//   - To deposit a grant is to upload it to the gate. Its ending is its revocation or replacement.
+//   - The journal is a file of revocations, deletions and blocks. It repairs a rollback, in which the store loses commits.
+//
+// # Layout
+//
+// This package has the exported names, the wiring and the HTTP handlers. Each line below is one layer. A file uses only
+// what is declared on its own line and on later lines. TestCallsGoDownwards checks the code against this list.
+//
+//	gate.go assemble.go admin.go background.go backup_history.go  Gate: its components and exported methods
+//	customers.go customers_erase.go  Customers: lists, changes and erases customers
+//	restore.go                       restores and migrations
+//	startup_check.go                 checks that the stores are the gate's own
+//	health.go backlog.go             warnings about the stores, and the progress of background work
+//	router.go                        router: routes, rate limit and error responses
+//	handlers.go token.go             handlers: parse and reply, for the routes below dcann/
+//	data.go transfer.go              dataHandlers: the same, for files and folders
+//	call.go                          call: one request and its response
+//	admin_info.go customer_info.go   the provider's views of places, files and customers
+//	config.go log.go                 Config; aliases, which keep passports out of the log
+//
+// The work is done in the packages below internal/. DESIGN.md beside this file has a map of them. Among them, only a
+// files.Backend takes an http.ResponseWriter, to stream files and listings to it.
+//
+// A routine job deletes a file only through files.Deleter, which asks whether this gate may delete.
+//
+// Each change to a passport's rows holds that passport's lock. A change that writes a receipt or a count then
+// takes the lock of one grantee, and an erase takes the meter's lock. No change takes these locks in the other order.
+//
+// A change that takes access away, or undoes such a change, calls journal.RecordEntry, and package replay must be able to
+// repeat it.
+package gate

@@ -1,0 +1,226 @@
+package gate
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/tokens"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file gives the tests in package gate_test access to the gate's internals.
+
+// bearer opens the token of a request.
+func (g *Gate) bearer(c *call) (tokens.Bearer, error) {
+	return g.tokens.Open(c.r.Context(), c.caller().Authorization)
+}
+
+// ResumeScrub does what the scrub in the background does each minute.
+func (g *Gate) ResumeScrub(ctx context.Context) error {
+	return damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume(ctx)
+}
+
+// StopBackground ends the gate's background work, and forgets how far its scrub has come. The gate goes on serving.
+func (g *Gate) StopBackground(ctx context.Context) error {
+	g.stop()
+	g.stopped.Wait()
+	return g.store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
+		t.Delete(rows.KeyScrub)
+		return nil
+	})
+}
+
+// NoteFolder puts back the row that an earlier release leaves when it deletes a place.
+func (g *Gate) NoteFolder(ctx context.Context, path string) error {
+	return g.store.Update(ctx, "", func(t *rows.Txn) error {
+		t.Put(rows.PrefixFolderSeen+path, g.now().Unix())
+		return nil
+	})
+}
+
+// ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
+func ReadsAsLive(key string, value []byte) bool {
+	var row rows.Grant
+	return new(rows.Txn).Decode(key, value, &row) && row.IsLive()
+}
+
+// AddFiles gives a place n more files, with the content of its a.txt. They count for no quota.
+func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
+	return g.store.Update(ctx, "", func(t *rows.Txn) error {
+		f := t.File(rows.Target{Path: path, Name: "a.txt"})
+		for i := range n {
+			t.Put(rows.PrefixFile+path+"/"+nameOf(i), f)
+		}
+		return nil
+	})
+}
+
+// CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
+// another name. It returns tokens for the first copies.
+func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
+	names := make([]string, n)
+	order := make([]int, n)
+	for i := range n {
+		names[i] = jws.FormatName(sha256.Sum256(fmt.Append(nil, i)))
+		order[i] = i
+	}
+
+	// Tokens are opened and sealed with the help of the store, so that cannot happen within an update.
+	secret, err := g.secrets.Signing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	originals := map[string]tokens.Bearer{}
+	for i := range n {
+		token := tokenOf(i)
+		originals[token], err = g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}}})
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	// Insert in the order of the keys, which is much faster.
+	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
+	sealed = make([]string, sample)
+	for some := range slices.Chunk(order, 5000) {
+		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
+			for _, i := range some {
+				b := originals[tokenOf(i)]
+
+				// Read the original's rows.
+				var row rows.Grant
+				var signed, accesses rows.Raw
+				old, _ := b.Grant()
+				t.Get(rows.PrefixGrant+string(old), &row)
+				t.Get(rows.PrefixGrantTexts+string(old), &signed)
+				t.Get(rows.PrefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
+
+				// Store them under the new name.
+				t.Put(rows.PrefixGrant+names[i], row)
+				t.Put(rows.PrefixGrantTexts+names[i], signed)
+				t.Put(rows.PrefixGrant+names[i]+"/"+row.Content.Paths[0], accesses)
+				t.Put(rows.PrefixHolderGrant+string(row.Content.Iss)+"/"+names[i], true)
+				t.Schedule(time.Unix(row.Content.Exp, 0), rows.JobExpire, names[i])
+
+				// Make a token for the copy.
+				b.Scope = vault.ScopeOf(grant.Name(names[i]))
+				b.Expires = b.Expires + 3600
+				if i < sample {
+					sealed[i] = b.Seal(secret)
+				}
+			}
+			return nil
+		})
+
+		if err != nil {
+			return nil, err
+		}
+	}
+	return sealed, nil
+}
+
+// CountChanges returns when the marked changes are counted, as far as their checks can be decided.
+func (g *Gate) CountChanges(ctx context.Context) error { return g.news.CountAll(ctx) }
+
+// CustomerID returns the passport of the customer number i of AddCustomers.
+func CustomerID(i int) registry.ID {
+	return registry.ID("did:dcann:xz:" + jws.FormatName(sha256.Sum256(fmt.Append(nil, i))))
+}
+
+func placeOfCustomer(i int) rows.Place {
+	return rows.Place{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
+}
+
+// AddCustomers fills the store with n customers. Each has a place with so many empty files, named "0", "1" and so on. The
+// caller gets the name of each blob, and stores it if it needs to.
+func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(name string)) error {
+	add := func(t *rows.Txn, p rows.Place) {
+		p.Usage = rows.Usage{Places: 1, Files: int64(filesEach)}
+		t.PutAccount(p.Holder, rows.Account{Customer: true, Live: p.Usage, Held: p.Usage})
+		t.Put(rows.PrefixCustomer+string(p.Holder), accounts.CustomerRow{Since: 1})
+		t.Put(rows.PrefixPlace+p.Path, p)
+		t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+
+		origin := files.OriginFor(t, g.config.Provider, p.Holder)
+		for i := range filesEach {
+			f := rows.File{Blob: origin.NewName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
+			t.Put(fmt.Sprint(rows.PrefixFile, p.Path, "/", i), f)
+			blob(f.Blob)
+		}
+	}
+
+	batch := 10_000 / (filesEach + 4) // customers per transaction: each has 4 rows besides its files
+	for first := 0; first < n; first += batch {
+		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
+			for i := first; i < min(first+batch, n); i++ {
+				add(t, placeOfCustomer(i))
+			}
+			return nil
+		})
+
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DeletionLine returns the journal's line for the deletion of a file by a customer of AddCustomers.
+func DeletionLine(customer int, name string) string {
+	e := journal.NewEntry(placeOfCustomer(customer), journal.EntryDelete, name)
+	e.Version = rows.RandomName()
+	return lineOf(e)
+}
+
+// EraseLine returns the journal's line for the erase of a customer of AddCustomers.
+func EraseLine(customer int) string {
+	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: accounts.CustomerRow{Since: 1}.Alias(CustomerID(customer))})
+}
+
+// lineOf stamps an entry with the current time, and formats it as a line of the journal.
+func lineOf(e journal.Entry) string {
+	e.Counter = time.Now().UnixMicro()
+	return fmt.Sprintf("\n%s %s ;\n", e, journal.Checksum(e.String()))
+}
+
+// OrphanName returns a new name for a blob of a passport.
+func (g *Gate) OrphanName(passport registry.ID) string {
+	return files.Origin{Provider: g.config.Provider, Customer: Alias(passport), Period: "an earlier period"}.NewName()
+}
+
+// Crash ends the gate without a last heartbeat.
+func (g *Gate) Crash() error {
+	g.stop()
+	g.stopped.Wait()
+	return g.guard.CloseFiles()
+}
+
+// BreakJournal makes all writes to the journal fail.
+func (g *Gate) BreakJournal() error { return g.journal.Close() }
+
+// MarkErasing begins an erase, and leaves it unfinished.
+func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
+	return g.customers.eraser.MarkErasing(ctx, passport)
+}
+
+// SetHeldFiles makes an account claim a number of files.
+func (g *Gate) SetHeldFiles(ctx context.Context, passport registry.ID, files int64) error {
+	return g.store.Update(ctx, passport, func(t *rows.Txn) error {
+		a := t.Account(passport)
+		a.Held.Files = files
+		t.PutAccount(passport, a)
+		return nil
+	})
+}

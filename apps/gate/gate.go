@@ -1,0 +1,239 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/maintenance"
+	"github.com/dcann/dcann/apps/gate/internal/news"
+	"github.com/dcann/dcann/apps/gate/internal/ownership"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/replay"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/tasks"
+	"github.com/dcann/dcann/apps/gate/internal/tokens"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file opens and closes a Gate. assemble.go builds its components.
+//
+// A gate keeps its state in a store, which several gates of one provider may share. Each gate also appends revocations and
+// deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
+// called the issuer, and the id of its key) comes from the provider's record in the registry.
+
+// ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
+// Config.AcceptLoss.
+var ErrWrongStore = rollback.ErrWrongStore
+
+// ErrBucketInUse says that a running gate with another store uses the bucket.
+var ErrBucketInUse = ownership.ErrBucketInUse
+
+// Gate is the HTTP handler of a vault. It is safe for concurrent use.
+type Gate struct {
+	config Config
+	now    func() time.Time
+	store  rows.Store
+
+	journal     *journal.File // the guard owns it
+	guard       *rollback.Guard
+	ownership   *ownership.Claim
+	parties     *parties.Resolver
+	provider    *parties.Provider
+	secrets     *tokens.Secrets
+	tokens      *tokens.Service
+	access      *grants.Checker
+	receipts    *grants.Receipts
+	grants      *grants.Set
+	trash       *trash.Bin
+	backend     files.Backend
+	moves       *places.Moves
+	files       *files.Set
+	damages     *damage.Tracker
+	upstream    files.UpstreamFolders
+	orphans     *files.Orphans
+	customers   *Customers
+	meter       *accounts.Meter
+	places      *places.Set
+	news        *news.Feed
+	maintenance *maintenance.Sweeper
+	reacceptor  *places.Reacceptor
+	handler     http.Handler
+	health      storeHealth
+
+	stop    context.CancelFunc
+	stopped sync.WaitGroup
+}
+
+// New returns a gate, and starts its background work. It does not wait for a registry: until the provider's record is proved
+// for the first time, the gate answers 503. The caller must call Close.
+//
+// The error is ErrWrongStore if the stores lack the data that the gate had.
+func New(ctx context.Context, c Config) (*Gate, error) {
+	if err := c.complete(); err != nil {
+		return nil, err
+	}
+
+	g := &Gate{config: c, now: c.Resolver.Now, store: rows.NewStore(c.Rows)}
+	g.store.LogTo(c.Log)
+	lastIdentity, err := g.openStore(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	g.store.CountQueue = tasks.NewQueue()
+	if !c.NoNotices {
+		g.store.NoticeQueue = tasks.NewQueue()
+	}
+	g.assemble()
+	// With the identity from its last run, the gate can serve before the registry answers.
+	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
+		g.provider.ResumeIdentity(lastIdentity)
+	}
+
+	// A full disk must not keep the gate from serving. It accepts no permanent secret in any case, and repeats this step.
+	if err := g.secrets.Share(ctx); err != nil {
+		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
+	}
+
+	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
+	g.startBackground(ctx)
+	return g, nil
+}
+
+// openStore opens the journal, runs the startup checks of the stores, and replays the entries that the store lacks. It
+// returns the gate's last stored identity.
+func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
+	c := g.config
+	j, err := journal.Open(c.Revocations, c.Log)
+	if err != nil {
+		return rows.Identity{}, err
+	}
+
+	// The marker file says which store the gate used last. claimStore refuses another store that lacks data.
+	marker, err := rollback.MarkerOf(j)
+	if err != nil {
+		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
+			"the gate may not notice a wrong or older store", "error", err)
+	}
+
+	storeRow, last, err := claimStore(ctx, g.store, c, j.ID(), marker)
+	if err == nil {
+		options := rollback.Options{Replay: g.replayJournal, Now: g.now, Log: c.Log, ReadOnly: c.ReadOnly}
+		g.guard, err = rollback.NewGuard(ctx, g.store, options, j, storeRow, marker)
+	}
+	if err != nil {
+		return last, errors.Join(err, j.Close())
+	}
+
+	// From here on, all use of the store goes through the guard, which writes the journal and detects lost commits.
+	g.store.Rows = g.guard
+	g.journal = j
+
+	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
+	if _, err := g.guard.Check(ctx); err != nil {
+		c.Log.Error("the gate is not ready", "error", err)
+	}
+
+	// Check the files after the replay, which drops the rows of files that were removed permanently.
+	if err := checkFiles(ctx, g.store, c); err != nil {
+		return last, errors.Join(err, g.guard.Stop())
+	}
+	return last, nil
+}
+
+// replayJournal is the guard's rollback.ReplayFunc.
+func (g *Gate) replayJournal(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (int, error) {
+	r := replay.New(s, g.now, g.config.TempDir)
+	r.Stored = stored
+	err := r.Run(ctx, lines)
+	return r.Endings + r.Others, err // the number of changes
+}
+
+// Close ends the background work. Call it after the last request has ended.
+func (g *Gate) Close() error {
+	g.stop()
+	g.stopped.Wait()
+
+	ctx, cancel := context.WithTimeout(context.Background(), rollback.CheckLockTimeout)
+	defer cancel()
+	if err := g.meter.Save(ctx); err != nil {
+		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
+	}
+
+	g.parties.Close()
+	return g.guard.Stop()
+}
+
+// ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with Host and path unchanged. It
+// renews the deadlines of the connection during a file transfer.
+func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.handler.ServeHTTP(w, r) }
+
+// Issuer returns the URL below which the gate answers, or "" until the provider's record was proved.
+func (g *Gate) Issuer() string {
+	if self := g.provider.Identity(); self != nil {
+		return self.Issuer
+	}
+	return ""
+}
+
+// FollowLag is resolver.Resolver.FollowLag, for the countries in Config.Resolver.Follow.
+func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.FollowLag() }
+
+// ResolverStats is resolver.Resolver.Stats, for the gate's own resolver.
+func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }
+
+// Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
+// for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
+// The texts are for the operator: they can name internal addresses.
+func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
+	warnings, err := g.guard.Check(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	p, err := g.provider.Record(ctx)
+	if g.provider.Identity() == nil {
+		return nil, g.parties.WithCause(g.provider.ID, err)
+	}
+	if err == nil && p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved != nil {
+		err = p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved
+	}
+	if err != nil {
+		warnings = append(warnings, g.parties.WithCause(g.provider.ID, err).Error())
+	}
+
+	if g.RotationKeysChanged() {
+		warnings = append(warnings, parties.RotationWarning)
+	}
+	warnings = append(warnings, g.damages.Warnings()...)
+	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
+	warnings = append(warnings, g.ownership.Warnings(ctx)...)
+	warnings = append(warnings, g.reacceptor.Warnings(ctx, p)...)
+	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)
+	if g.config.Upstream != nil {
+		warnings = append(warnings, g.config.Upstream.Warnings()...)
+	}
+	if g.config.ReadOnly {
+		warnings = append(warnings, "the gate is read-only: holders can only read and revoke")
+	}
+	if !g.config.HasRoom() {
+		warnings = append(warnings, "the disk is nearly full: uploads are refused")
+	}
+	return warnings, nil
+}
+
+// RotationKeysChanged reports whether the provider's rotation keys have changed in the last 72 hours, which may be a theft.
+func (g *Gate) RotationKeysChanged() bool { return g.provider.RotationKeysChanged() }

@@ -1,0 +1,153 @@
+package gatetest
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/apps/storage/dir"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Vault is a provider with a gate at http://localhost:PORT/.
+type Vault struct {
+	Organisation
+	URL    string
+	Config gate.Config
+	Gate   *gate.Gate
+
+	handler atomic.Pointer[http.Handler]
+	serving atomic.Int64 // requests
+}
+
+// Vault starts a provider's gate. configure may be nil. Unless it sets other stores, the gate has its own in a
+// temporary directory.
+func (w *World) Vault(configure func(*gate.Config)) *Vault {
+	v := new(Vault)
+	server := w.Server(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+		if w.ahead.Load() != 0 {
+			to.Header().Set("Date", w.Now().UTC().Format(http.TimeFormat))
+		}
+		v.serving.Add(1)
+		defer v.serving.Add(-1)
+		(*v.handler.Load()).ServeHTTP(to, r)
+	}))
+
+	address := fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port)
+	w.vaults.Store(address, server.Listener.Addr().String())
+	v.URL = "http://" + address + "/"
+	v.Organisation = w.Provider(v.URL)
+
+	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: w.resolving()}
+	if configure != nil {
+		configure(&v.Config)
+	}
+	if w.public {
+		v.URL = v.Endpoints[0].URL
+		v.Config.NoticeTransport = w.Transport
+	}
+
+	w.Stores(&v.Config)
+	v.Gate = v.Sibling()
+	v.Serve(v.Gate)
+	w.T.Cleanup(server.Close)
+	return v
+}
+
+// Stores gives a configuration the stores that it lacks, in a temporary directory.
+func (w *World) Stores(c *gate.Config) {
+	if c.Rows == nil {
+		rows, err := boltdb.Open(filepath.Join(w.T.TempDir(), "rows"))
+		w.check(err)
+		w.T.Cleanup(func() { rows.Close() })
+		c.Rows = rows
+	}
+	if c.Blobs == nil && c.Upstream == nil {
+		blobs, err := dir.Open(w.T.TempDir())
+		w.check(err)
+		w.T.Cleanup(func() { blobs.Close() })
+		c.Blobs = blobs
+	}
+}
+
+// Sibling returns another gate with v.Config. It knows nothing but what is in the stores.
+func (v *Vault) Sibling() *gate.Gate {
+	c := v.Config
+	c.Trust = countedTrust{c.Trust, &v.w.underWay}
+	g, err := gate.New(v.w.T.Context(), c)
+	v.w.check(err)
+	v.w.T.Cleanup(func() { g.Close() })
+	_, _ = g.Ready(v.w.T.Context()) // it has proved its provider before the test makes the registry fail
+	v.w.settle()
+	return g
+}
+
+// Serve lets h answer at the vault's address from now on. It is safe for concurrent use.
+func (v *Vault) Serve(h http.Handler) { v.handler.Store(&h) }
+
+// Idle waits until all handlers have returned. A client can have its whole answer before that.
+func (v *Vault) Idle() {
+	for v.serving.Load() > 0 {
+		runtime.Gosched()
+	}
+}
+
+// Client discovers the gate. The result has the time as it is now: get another after World.Pass.
+func (v *Vault) Client() *vault.Gate {
+	v.w.T.Helper()
+	g, err := vault.Discover(v.w.T.Context(), v.ID, &v.Record.Record, v.w.Transport)
+	v.w.check(err)
+	return g
+}
+
+// At returns the holder's session at a vault.
+func (p Passport) At(v *Vault) *vault.Session { return v.Client().As(p.Auth, vault.ScopeHolder) }
+
+// AddStrand makes a ready place, with the file "a.txt" that says "hello".
+func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility, class ...string) registry.Disclosure {
+	w := p.w
+	s := p.At(v)
+	w.T.Helper()
+	place, err := s.Place(w.T.Context(), id, "")
+	w.check(err)
+	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: v.ID, Path: place.Path, Visibility: visibility, Class: class})
+	w.check(err)
+	p.Swap("", d.Digest)
+	_, err = s.Disclose(w.T.Context(), id, d.Text)
+	w.check(err)
+	w.check(s.Put(w.T.Context(), place.Path, "a.txt", vault.Upload{Body: strings.NewReader("hello"), Size: 5, Type: "text/plain"}))
+	return d
+}
+
+// Swap takes one digest out of the record and puts another in. Either may be empty.
+func (p Passport) Swap(out, in registry.Digest) {
+	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), in), func(d registry.Digest) bool { return d == out || d == "" })
+	slices.Sort(p.Strands)
+	p.Update()
+}
+
+// Draft returns the content of a grant to read purchases for 90 days.
+func (w *World) Draft(v *Vault, to Organisation, paths ...string) grant.Content {
+	now := w.Now().Unix()
+	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: to.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400, Paths: paths,
+		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{Purchases}, Purpose: Purpose}}
+}
+
+// Give signs a grant, and deposits it.
+func (p Passport) Give(v *Vault, c grant.Content) *grant.Grant {
+	p.w.T.Helper()
+	g, err := c.Sign(p.Grant)
+	p.w.check(err)
+	_, err = p.At(v).Deposit(p.w.T.Context(), g)
+	p.w.check(err)
+	return g
+}

@@ -1,0 +1,347 @@
+package gate
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/news"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/tokens"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
+// A place is the folder of one strand (one part of a holder's data).
+//
+// tokens.Service.Client authenticates a request against the client's registry record. Its third argument says how fresh the
+// proof of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is
+// down. tokens.RecentProof needs a recent one, and tokens.NewProof asks the registry now.
+type handlers struct {
+	provider *parties.Provider
+	issuers  *parties.Issuers
+	tokens   *tokens.Service
+	receipts *grants.Receipts
+	news     *news.Feed
+	grants   *grants.Set
+	trash    *trash.Bin
+	places   *places.Set
+	moves    *places.Moves
+	now      func() time.Time
+	features []vault.Feature
+	config   *Config
+}
+
+// metadata answers the well-known request for the vault's OAuth server metadata (RFC 8414).
+func (h *handlers) metadata(c *call) error {
+	if !c.issuer.Covers(c.r.URL.Path) {
+		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", c.issuer.URL)
+	}
+
+	space := h.config.Limits.Bytes
+	if h.config.Upstream != nil {
+		space = 0 // the storage server behind the gate has its own quota
+	}
+
+	return c.writeJSON(http.StatusOK, vault.Metadata{
+		Issuer: c.issuer.URL, TokenEndpoint: c.issuer.URL + vault.PathToken, Provider: h.provider.ID,
+		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
+		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
+		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: h.features,
+		Space: space, Price: h.config.Price, Terms: h.config.Terms, Invitations: h.config.Invitations,
+		MaxFileBytes: h.config.Limits.FileBytes,
+	})
+}
+
+// place answers PUT and DELETE of dcann/places/{id}.
+func (h *handlers) place(c *call, id string) error {
+	if err := places.CheckID(id); err != nil {
+		return err
+	}
+	if c.r.Method == http.MethodDelete {
+		return h.deletePlace(c, id)
+	}
+
+	if _, err := h.tokens.Open(c.r.Context(), c.caller().Authorization); err != nil { // reject a bad token before reading the body
+		return err
+	}
+	body, err := c.body(wire.TypeJSON, grant.MaxText)
+	if err != nil {
+		return err
+	}
+	var request vault.PlaceRequest
+	if err := jws.DecodeJSON(body, &request); err != nil {
+		return err
+	}
+
+	if err := places.CheckMove(request); err != nil {
+		return err
+	}
+
+	switch {
+	case request.Disclosure != "":
+		return h.disclose(c, id, request.Disclosure)
+	case request.Path != "":
+		return h.moveStep(c, id, request)
+	}
+	return h.newPlace(c, id, request)
+}
+
+// moveStep answers a PUT that advances or cancels the move of a strand between vaults.
+func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	p, err := h.moves.Step(c.r.Context(), who.Resolved, id, request)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, p)
+}
+
+// newPlace answers a PUT that asks for a place. It returns the existing place if the holder has one with this id.
+func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	p, created, err := h.places.Create(c.r.Context(), who.Resolved, id, request)
+	if err != nil {
+		return err
+	}
+
+	if created {
+		return c.writeJSON(http.StatusCreated, p)
+	}
+	return c.writeJSON(http.StatusOK, p)
+}
+
+// disclose answers a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
+func (h *handlers) disclose(c *call, id, text string) error {
+	d, err := registry.ParseDisclosure(text)
+	if err != nil {
+		return err
+	}
+	if d.Strand.Provider != h.provider.ID {
+		return grant.Errorf(grant.NotYours, "the strand in this request names the provider %s: expected %s, "+
+			"the provider of this vault", d.Strand.Provider, h.provider.ID)
+	}
+
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	p, err := h.places.Disclose(c.r.Context(), who.Resolved, id, d, text)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, p)
+}
+
+func (h *handlers) deletePlace(c *call, id string) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	path := c.r.URL.Query().Get("path")
+	if !registry.ValidPath(path) {
+		return grant.Errorf(vault.Invalid, "the query parameter 'path' is missing or invalid: "+
+			"expected the path of the strand's folder to delete")
+	}
+
+	if err := h.places.Delete(c.r.Context(), who.ID, id, path); err != nil {
+		return err
+	}
+	return c.writeStatus(http.StatusNoContent)
+}
+
+// listHolder answers GET dcann/holder.
+func (h *handlers) listHolder(c *call) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	after, err := files.ParseCursor(c.r)
+	if err != nil {
+		return err
+	}
+
+	all, err := h.places.Holdings(c.r.Context(), who.Resolved, after)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, all)
+}
+
+// deposit answers POST dcann/grants, with which a holder uploads a signed grant.
+func (h *handlers) deposit(c *call) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	body, err := c.body("application/jwt", grant.MaxText+len("\r\n"))
+	if err != nil {
+		return err
+	}
+	g, err := grant.Parse(string(bytes.TrimSpace(body)))
+	if err != nil {
+		return err
+	}
+
+	receipt, known, err := h.grants.Deposit(c.r.Context(), c.from, who.Resolved, g)
+	if err != nil {
+		return err
+	}
+
+	answer := vault.Receipted{Name: string(g.Name), Receipt: receipt}
+	if known {
+		return c.writeJSON(http.StatusOK, answer)
+	}
+	return c.writeJSON(http.StatusCreated, answer)
+}
+
+// deleteGrant answers DELETE dcann/grants/{name}. It revokes the grant, or marks it as replaced if the query names a successor.
+func (h *handlers) deleteGrant(c *call, text string) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	if err != nil {
+		return err
+	}
+
+	name, err := grant.ParseName(text)
+	if err != nil {
+		return err
+	}
+	q := c.r.URL.Query()
+	ending := journal.Ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
+
+	replace := q.Has("provider") || q.Has("successor")
+	receipt, err := h.grants.Revoke(c.r.Context(), who.ID, who.Holder, ending, replace)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, vault.Receipted{Receipt: receipt})
+}
+
+// listReceipts answers GET dcann/receipts with one page. An empty page marks the end of the list.
+func (h *handlers) listReceipts(c *call) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	if err != nil {
+		return err
+	}
+
+	q, err := parseReceiptQuery(c.r)
+	if err != nil {
+		return err
+	}
+
+	batch, err := h.receipts.List(c.r.Context(), who.ID, q)
+	if err != nil {
+		return err
+	}
+
+	var lines []byte
+	for _, e := range batch {
+		line, err := files.EncodeJSON(vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
+		if err != nil {
+			return err
+		}
+		lines = append(lines, line...)
+	}
+	return c.writeBody(http.StatusOK, wire.TypeNDJSON, lines)
+}
+
+func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
+	after, err := files.ParseCursor(r)
+	if err != nil {
+		return grants.ReceiptQuery{}, err
+	}
+
+	query := r.URL.Query()
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(rows.PageSize)))
+	if err != nil || limit < 1 || limit > rows.PageSize {
+		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid,
+			"the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
+	}
+
+	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.
+	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), grants.AfterAllTimes), 16, 56)
+	if err != nil || query.Has("before") && after != "" {
+		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
+			"and cannot be combined with 'after'")
+	}
+	return grants.ReceiptQuery{After: after, Backwards: query.Has("before"), Before: int64(before), Limit: limit}, nil
+}
+
+// listNews answers GET dcann/news: a company's new receipts, and the file changes under its grants.
+func (h *handlers) listNews(c *call) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeGrantee)
+	if err != nil {
+		return err
+	}
+
+	after, err := news.ParseCursor(c.r.URL.Query().Get("after"))
+	if err != nil {
+		return err
+	}
+
+	rewind := c.r.URL.Query().Get("rewind")
+	if rewind != "" && rewind != "short" {
+		return grant.Errorf(vault.Invalid, "the query parameter 'rewind' is invalid: expected 'short', or no such parameter")
+	}
+
+	news, err := h.news.List(c.r.Context(), who.ID, after, rewind == "short")
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, news)
+}
+
+// listDeleted answers GET dcann/deleted.
+func (h *handlers) listDeleted(c *call) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	after, err := files.ParseCursor(c.r)
+	if err != nil {
+		return err
+	}
+
+	l, err := h.trash.List(c.r.Context(), who.ID, after)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, l)
+}
+
+// undelete answers POST dcann/deleted/{id}.
+func (h *handlers) undelete(c *call, id string) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	if err := h.trash.Undelete(c.r.Context(), who.ID, who.Account, id); err != nil {
+		return err
+	}
+	return c.writeStatus(http.StatusNoContent)
+}

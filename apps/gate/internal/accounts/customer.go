@@ -1,0 +1,49 @@
+package accounts
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// NoCustomer returns the error for a passport that is not a customer.
+func NoCustomer(passport registry.ID) error {
+	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
+}
+
+// UpdateCustomer runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
+func UpdateCustomer(ctx context.Context, s rows.Store, passport registry.ID, fn func(*rows.Txn, rows.Account) error) error {
+	return s.Update(ctx, passport, func(t *rows.Txn) error {
+		a := t.Account(passport)
+		if !a.Customer {
+			return NoCustomer(passport)
+		}
+		return fn(t, a)
+	})
+}
+
+// SetBlocked blocks or unblocks a customer.
+func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID, blocked bool) error {
+	return UpdateCustomer(ctx, s, passport, func(t *rows.Txn, a rows.Account) error {
+		if a.Erasing {
+			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
+		}
+
+		kind := journal.EntryUnblock
+		if blocked {
+			kind = journal.EntryBlock
+		}
+		counter := journal.RecordEntry(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.Alias(string(passport))})
+
+		a = t.Account(passport) // journal.RecordEntry has changed it
+		a.Blocked = blocked
+		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
+		t.PutAccount(passport, a)
+		return nil
+	})
+}

@@ -1,0 +1,188 @@
+package accounts
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
+
+// maxAbsences is how many of a customer's latest absences the store keeps.
+const maxAbsences = 24
+
+// IsAway reports whether the customer's latest absence has not ended. Each element of c.Away is a pair of Unix times, start
+// and end. The end is 0 while the customer is away.
+func (c CustomerRow) IsAway() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
+
+// SetAway records that a customer left or came back at a time. It does nothing if the row says so already.
+func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
+	c := ReadCustomer(t, holder)
+	switch last := len(c.Away) - 1; {
+	case c.IsAway() == away:
+		return
+	case away: // begin an absence, and drop the oldest if the list is full
+		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{at.Unix(), 0})
+	default: // end the last absence, but not before its start
+		c.Away[last][1] = max(at.Unix(), c.Away[last][0])
+	}
+	t.Put(rows.PrefixCustomer+string(holder), c)
+}
+
+// MarkAwayIfNoPlaces records that a customer has left, if they have no place any more.
+func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
+	if t.Account(holder).Live.Places == 0 {
+		SetAway(t, holder, true, at)
+	}
+}
+
+const (
+	// departureWorkers is enough to keep the pace of passes with a registry that is 300 ms away.
+	departureWorkers = 64
+
+	// skipUnreachable is how long a walk skips the customers of a country whose registry has not answered.
+	skipUnreachable = time.Minute
+)
+
+// Departures walks through all customers, looks up those with a place in the registry, and updates their absences. A holder
+// can close the passport or move a strand without telling this gate.
+type Departures struct {
+	Store   rows.Store
+	Parties *parties.Resolver
+	Now     func() time.Time
+
+	unreachable sync.Map // country -> the time.Time at which its registry did not answer
+}
+
+// Each calls fn for each customer after a passport, in their order, and stops at the first error. It holds one page of
+// customers at a time. unchecked says that the passport could not be proved, and that its customer is left unchanged.
+func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
+	for {
+		var page []rows.KeyValue[rows.Account]
+		err := d.Store.View(ctx, func(t *rows.Txn) error {
+			page = rows.Scan[rows.Account](t, rows.PrefixAccount, string(after), rows.PageSize)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		unchecked, err := d.checkPage(ctx, page)
+		if err != nil {
+			return err
+		}
+
+		for i, e := range page {
+			after = registry.ID(e.Key)
+			if !e.Value.Customer {
+				continue
+			}
+			if err := fn(after, unchecked[i]); err != nil {
+				return err
+			}
+		}
+
+		if len(page) < rows.PageSize {
+			return nil
+		}
+		if err := passes.Pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// checkPage updates the absences of a page of accounts. It reports for each whether its passport could not be proved.
+func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
+	unchecked = make([]bool, len(page))
+	var lookups errgroup.Group
+	lookups.SetLimit(departureWorkers)
+
+	for i, e := range page {
+		if e.Value.Live.Places == 0 || e.Value.Erasing {
+			continue
+		}
+
+		id := registry.ID(e.Key)
+		if at, ok := d.unreachable.Load(id.Country()); ok && time.Since(at.(time.Time)) < skipUnreachable {
+			unchecked[i] = true
+			continue
+		}
+
+		lookups.Go(func() error {
+			holder := d.lookUp(ctx, id)
+			if holder.Record != nil || holder.Closed {
+				return updateAbsence(ctx, d.Store, holder, d.Now())
+			}
+
+			unchecked[i] = holder.Unproved != nil
+			if holder.Unreachable() {
+				d.unreachable.Store(id.Country(), time.Now())
+			}
+			return ctx.Err()
+		})
+	}
+	return unchecked, lookups.Wait()
+}
+
+// lookUp asks a registry up to three times, because it may have a low rate limit.
+func (d *Departures) lookUp(ctx context.Context, id registry.ID) *parties.Resolved {
+	for try := 1; ; try++ {
+		holder := d.Parties.FindInPass(ctx, id)
+		if !holder.Unreachable() || try == 3 {
+			return holder
+		}
+		if !timeutil.Sleep(ctx, min(holder.Unproved.RetryAfter, 3*time.Second)) {
+			return holder
+		}
+	}
+}
+
+// updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of
+// their places. A change is dated to the record's last update.
+func updateAbsence(ctx context.Context, s rows.Store, holder *parties.Resolved, now time.Time) error {
+	at := holder.Updated
+	if at.Unix() <= 0 { // an erased passport has no history
+		at = now
+	}
+
+	inUse := func(p rows.Place) bool {
+		// A wallet creates the place first, and adds its strand to the record afterwards. In between, the place counts as in
+		// use.
+		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
+		return p.Deleted == "" && (awaitsStrand || p.InRecord(holder.Record) != nil)
+	}
+	evaluate := func(t *rows.Txn) (away, changed bool) {
+		away = holder.Closed || !slices.ContainsFunc(t.PlacesOf(holder.ID), inUse)
+		a := t.Account(holder.ID)
+
+		// Ignore a record that is older than the version (Seq) that a gate has already seen.
+		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != ReadCustomer(t, holder.ID).IsAway()
+		return away, changed
+	}
+
+	// Most customers have not changed, so look without a lock first.
+	var changed bool
+	err := s.View(ctx, func(t *rows.Txn) error {
+		_, changed = evaluate(t)
+		return nil
+	})
+	if err != nil || !changed {
+		return ctx.Err() // one customer's damaged row must not stop the billing of the others
+	}
+
+	return s.Update(ctx, holder.ID, func(t *rows.Txn) error {
+		if away, changed := evaluate(t); changed {
+			SetAway(t, holder.ID, away, at)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,160 @@
+package accounts
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+)
+
+// MonthRow is the stored form of gate.Usage. The JSON tags name the members of its CBOR map.
+type MonthRow struct {
+	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
+	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash
+	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
+	Received int64  `json:"receivedBytes"`  // from the customer and from companies
+}
+
+// FailClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
+func (u *MonthRow) FailClosed() { *u = MonthRow{} }
+
+// MonthLayout formats the month of a bill.
+const MonthLayout = "2006-01"
+
+// Meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
+// its counts to the store once a minute, and when it closes.
+type Meter struct {
+	store       rows.Store
+	now         func() time.Time
+	earliestNow func() time.Time // parties.Provider.EarliestNow
+
+	saving sync.Mutex // held by Save
+
+	mu      sync.Mutex
+	unsaved map[registry.ID]traffic
+}
+
+type traffic struct{ sent, received int64 }
+
+// NewMeter returns a meter that has counted nothing.
+func NewMeter(s rows.Store, now, earliestNow func() time.Time) *Meter {
+	return &Meter{store: s, now: now, earliestNow: earliestNow, unsaved: map[registry.ID]traffic{}}
+}
+
+// Add counts bytes of a customer's traffic, in memory.
+func (m *Meter) Add(holder registry.ID, sent, received int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old := m.unsaved[holder]
+	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
+}
+
+// Save adds the counts to the current month's rows. After a failure, the counts that were certainly not stored are kept for
+// the next call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
+func (m *Meter) Save(ctx context.Context) error {
+	m.saving.Lock()
+	defer m.saving.Unlock()
+
+	m.mu.Lock()
+	counts := m.unsaved
+	m.unsaved = map[registry.ID]traffic{}
+	m.mu.Unlock()
+
+	month := m.now().UTC().Format(MonthLayout)
+	holders := slices.Collect(maps.Keys(counts))
+	for len(holders) > 0 {
+		batch := holders[:min(len(holders), 100)]
+		mayBeStored, err := m.saveBatch(ctx, month, batch, counts)
+		if mayBeStored {
+			holders = holders[len(batch):]
+		}
+		if err != nil {
+			for _, holder := range holders {
+				m.Add(holder, counts[holder].sent, counts[holder].received)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// saveBatch stores the counts of some holders in one transaction. mayBeStored is false if it certainly wrote nothing.
+func (m *Meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
+	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
+	reachedCommit := false
+	err := m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error {
+		for _, holder := range holders {
+			addUsage(t, holder, month, counts[holder])
+		}
+		reachedCommit = t.Err() == nil
+		return nil
+	})
+	return reachedCommit && !errors.Is(err, storage.ErrFull), err
+}
+
+// addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock rows.PrefixUsage.
+func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
+	a := t.Account(holder)
+	if !a.Customer { // erased meanwhile
+		return
+	}
+
+	var u MonthRow
+	key := rows.PrefixUsage + string(holder) + "/" + month
+	t.Get(key, &u)
+	t.Put(key, MonthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+}
+
+// Pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
+// the month.
+func (m *Meter) Pass() passes.Pass {
+	due := func(ctx context.Context, _ passes.Row) (string, error) { return m.NewMonth(ctx) }
+	return passes.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
+}
+
+// NewMonth returns the current month, or "" if its pass has finished, or no proof has confirmed the month yet.
+func (m *Meter) NewMonth(ctx context.Context) (string, error) {
+	month := m.now().UTC().Format(MonthLayout)
+	if month != m.earliestNow().UTC().Format(MonthLayout) { // a clock that is ahead would skip the months up to its own
+		return "", nil
+	}
+
+	var begun string
+	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil || begun >= month {
+		return "", err
+	}
+	return month, nil
+}
+
+// Stages returns the work of the pass for a month.
+func (m *Meter) Stages(month string) []passes.Stage {
+	record := passes.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		for _, e := range page {
+			var a rows.Account
+			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
+				m.Add(registry.ID(e.Key), 0, 0) // no traffic, but Save then writes the month's row with its peak
+			}
+		}
+		return m.Save(ctx)
+	})
+	finish := func(ctx context.Context, _ string, _ passes.StepFunc) error {
+		return m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error { t.Put(rows.KeyMonth, month); return nil })
+	}
+	return []passes.Stage{record, finish}
+}
+
+// RecordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.
+func (m *Meter) RecordPeak(ctx context.Context, holder registry.ID) error {
+	if month, err := m.NewMonth(ctx); month == "" {
+		return err
+	}
+	m.Add(holder, 0, 0)
+	return m.Save(ctx)
+}

@@ -1,0 +1,171 @@
+package accounts
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file has a customer's profile, and enforces the quota on places, files and bytes. A customer is a passport holder
+// with data in this vault, and a place is the folder of one of the holder's strands.
+//
+// Deleted and overwritten data stays in the trash for KeepDeleted, so that the holder can undelete it. An account therefore
+// has two totals: Live without the trash, and Held with it.
+
+// KeepDeleted is the time in the trash. It outlasts the three days that a holder has to recover a stolen passport.
+const KeepDeleted = 4 * 24 * time.Hour
+
+// Profile is the stored form of gate.Profile. The JSON tags name the members of its CBOR map.
+type Profile struct {
+	Label string `json:"label,omitzero"` // such as the customer's name or number
+	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan
+
+	// These override gate.Limits.Bytes and gate.Limits.Files for this customer. 0 means the gate's limit.
+	QuotaBytes int64 `json:"quotaBytes,omitzero"`
+	QuotaFiles int64 `json:"quotaFiles,omitzero"`
+}
+
+// Check validates what the provider has entered.
+func (p Profile) Check() error {
+	for _, text := range []string{p.Label, p.Plan} {
+		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
+			return grant.Errorf(vault.Invalid, "the customer's label or plan is invalid: expected one line of at most 200 characters")
+		}
+	}
+
+	if min(p.QuotaBytes, p.QuotaFiles) < 0 || max(p.QuotaBytes, p.QuotaFiles) > 1<<60 {
+		return grant.Errorf(vault.Invalid, "the quota is out of range: expected 1 to 2^60, or 0 for the gate's default")
+	}
+	return nil
+}
+
+// CustomerRow has what the gate stores about a customer for the provider. These fields are not in the account's row, because
+// a gate of an earlier release would drop the fields that it does not know whenever it rewrites that row.
+type CustomerRow struct {
+	Profile Profile
+	Since   int64 // when the customer joined, in microseconds; 0 if that was under an earlier release
+
+	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
+}
+
+// FailClosed is called if the stored row is damaged. The customer then has the gate's default quota.
+func (c *CustomerRow) FailClosed() { *c = CustomerRow{} }
+
+// Alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
+// alias, so a replay of the old erase does not affect them.
+func (c CustomerRow) Alias(passport registry.ID) string {
+	return rows.Alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
+}
+
+// ReadCustomer returns a customer's row, which is zero if there is none.
+func ReadCustomer(t *rows.Txn, passport registry.ID) (c CustomerRow) {
+	t.Get(rows.PrefixCustomer+string(passport), &c)
+	return c
+}
+
+// Limits are the limits of a customer whose profile sets no others.
+type Limits struct{ Places, Files, Bytes int64 }
+
+// Quota has the limits of one customer.
+type Quota struct {
+	Limits
+	holder registry.ID
+	now    time.Time
+}
+
+// QuotaOf returns the limits of a customer: those in the profile, and otherwise l.
+func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
+	profile := ReadCustomer(t, holder).Profile
+	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
+	l.Files = cmp.Or(profile.QuotaFiles, l.Files)
+	return Quota{l, holder, now}
+}
+
+// Admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
+// twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
+func (q Quota) Admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
+	var over rows.Usage // by how much live data plus trash would exceed twice the limit
+	limits := []struct {
+		what                     string
+		limit, live, held, added int64
+		excess                   *int64
+	}{
+		{"places", q.Places, a.Live.Places, a.Held.Places, growth.Places, &over.Places},
+		{"files", q.Files, a.Live.Files, a.Held.Files, growth.Files, &over.Files},
+		{"bytes", q.Bytes, a.Live.Bytes, a.Held.Bytes, growth.Bytes, &over.Bytes},
+	}
+
+	for _, l := range limits {
+		if l.added <= 0 {
+			continue
+		}
+		if l.live+l.added > l.limit {
+			return grant.Errorf(vault.Quota, "a passport may have at most %d %s here, and this one has %d: delete some",
+				l.limit, l.what, l.live)
+		}
+		*l.excess = l.held + l.added - 2*l.limit
+	}
+
+	if !over.Positive() {
+		return nil
+	}
+
+	when := freedAt(t, q.holder, over, q.now)
+	refusal := grant.Errorf(vault.Quota, "the vault is full because it keeps deleted and overwritten versions of files for four "+
+		"days. There is room again from %s. To free the space sooner, ask the provider to purge those versions",
+		when.Format("2006-01-02 15:04 MST"))
+	refusal.RetryAfter = when.Sub(q.now)
+	return refusal
+}
+
+// freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
+// over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
+func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
+	// An item is purged KeepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
+	// items.
+	waitStart := rollback.ReadHistory(t).PurgeHoldStart()
+	prefix := rows.PrefixTrash + string(holder) + "/"
+	after := ""
+	for over.Positive() {
+		batch := rows.Scan[rows.TrashItem](t, prefix, after, rows.PageSize)
+		if len(batch) == 0 {
+			break
+		}
+		after = batch[len(batch)-1].Key
+
+		for i := 0; i < len(batch) && over.Positive(); i++ {
+			d := batch[i].Value
+			p := rows.Place{Usage: rows.Usage{Files: 1, Bytes: d.File.Size}}
+			if d.Name == "" { // a whole place
+				t.Get(rows.PrefixPlace+d.Path, &p)
+			}
+			over.Add(-1, p.Usage)
+			waitStart = max(waitStart, d.Time)
+		}
+	}
+
+	purge := time.Unix(max(time.Unix(waitStart, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
+	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
+}
+
+// AddPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
+// adds heldChange to the holder's Held total. It stores the place and the account.
+func AddPlaceUsage(t *rows.Txn, p rows.Place, liveChange, heldChange rows.Usage) {
+	a := t.Account(p.Holder)
+	p.Usage.Add(1, liveChange)
+	a.Held.Add(1, heldChange)
+	if p.Deleted == "" {
+		a.Live.Add(1, liveChange)
+	}
+	t.Put(rows.PrefixPlace+p.Path, p)
+	t.PutAccount(p.Holder, a)
+}

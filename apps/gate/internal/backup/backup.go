@@ -1,0 +1,183 @@
+package backup
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/backups/frames"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file writes a backup of the gate, and defines its format. restore.go reads it.
+//
+// The gate's state is key-value rows. A file is a row that refers to a blob, which has the content. A damage mark is a row
+// that says that a file's blob was found missing or changed.
+
+// A backup is the line backupMagic, followed by frames of the kinds below.
+const backupMagic = "dcann-gate-backup\n"
+
+const (
+	frameHeader = 'H' // the first frame; value: Header
+	frameRow    = 'R' // key and value of one row
+	frameBlob   = 'B' // key: the blob's name; value: a chunk of it; an empty chunk ends the blob
+)
+
+// Header describes a backup. It is the value of the first frame.
+type Header struct {
+	Format   int
+	Provider registry.ID
+	Time     int64
+	Files    bool  // the backup includes the blobs
+	ReadOnly bool  `cbor:",omitempty"` // the gate was read-only
+	Written  int64 `cbor:",omitempty"` // the last write of customer data, in Unix microseconds; 0 in older backups
+
+	// The journal of the gate that made the backup, and its size then. Older backups have neither. The rows have the sizes
+	// of all journals, but only as of each gate's last heartbeat.
+	Journal     string `cbor:",omitempty"`
+	JournalSize int64  `cbor:",omitempty"`
+}
+
+// Write writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to. It keeps a temporary file in
+// the first of tempDirs that takes one; "" is the system's.
+func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDirs []string) error {
+	header, err := cbor.Marshal(h)
+	if err != nil {
+		return err
+	}
+
+	// The blobs are copied after the snapshot has ended, to keep the snapshot short. There may be very many, so their names
+	// are collected in a temporary file.
+	names, err := createTemp(tempDirs)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(names.Name())
+	defer names.Close()
+
+	out := frames.NewWriter(w, backupMagic)
+	out.Frame(frameHeader, "", header)
+	if err := backUpRows(ctx, d.Store, out, names, h.Files); err != nil {
+		return err
+	}
+	if h.Files {
+		if err := backUpBlobs(ctx, d, out, names); err != nil {
+			return err
+		}
+	}
+
+	return out.End()
+}
+
+func createTemp(dirs []string) (*os.File, error) {
+	var failures []error
+	for _, dir := range dirs {
+		file, err := os.CreateTemp(dir, "dcann-gate-backup-")
+		if err == nil {
+			_ = os.Remove(file.Name()) // so that a crash leaves nothing; on Windows, Write removes it
+			return file, nil
+		}
+		failures = append(failures, err)
+	}
+	return nil, errors.Join(failures...)
+}
+
+// listedFile is a file whose blob a backup has yet to copy.
+type listedFile struct {
+	Key  []byte
+	File rows.File
+}
+
+// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files omits the damage marks,
+// because backUpBlobs checks each file again.
+func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.Writer, withFiles bool) error {
+	buffered := bufio.NewWriter(names)
+	list := cbor.NewEncoder(buffered)
+	return s.Rows.Snapshot(ctx, func(r storage.Reader) error {
+		var listErr error
+		err := r.Scan("", "", func(key string, value []byte) bool {
+			if omittedFromBackup(key, withFiles) {
+				return true
+			}
+
+			if v, ok := damage.DecodeVersion(key, value); ok {
+				listErr = list.Encode(listedFile{[]byte(key), v.File})
+			}
+
+			// Restore rejects malformed CBOR. Wrapped in a byte string, a damaged row is restored, and stays damaged.
+			if err := cbor.Wellformed(value); err != nil {
+				s.LogDamaged(key, err)
+				value, _ = cbor.Marshal(value)
+			}
+
+			out.Frame(frameRow, key, value)
+			return out.Err == nil && listErr == nil
+		})
+		flushErr := buffered.Flush()
+		return errors.Join(err, listErr, out.Err, flushErr)
+	})
+}
+
+// omittedFromBackup reports whether a row stays out of a backup: the row with the gate's secret, the position of the
+// background file check, the used sign-in assertions and, in a backup with files, the damage marks.
+func omittedFromBackup(key string, withFiles bool) bool {
+	if key == rows.KeyGate || key == rows.KeyScrub || strings.HasPrefix(key, rows.PrefixAssertion) {
+		return true
+	}
+	return withFiles && strings.HasPrefix(key, rows.PrefixDamage)
+}
+
+// backUpBlobs copies each blob in names. It copies what remains of a damaged blob, and writes a damage mark before the
+// blob's last frame. The mark lets a restore keep a better copy that the target store already has.
+func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, names io.ReadSeeker) error {
+	if _, err := names.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+
+	list := cbor.NewDecoder(names)
+	buffer := make([]byte, damage.CopyBufferSize)
+	for out.Err == nil {
+		var next listedFile
+		if err := list.Decode(&next); err == io.EOF {
+			break
+		} else if err != nil {
+			return err
+		}
+
+		key := string(next.Key)
+		name := next.File.Blob
+		toFrames := damage.WriterFunc(func(b []byte) (int, error) {
+			out.Frame(frameBlob, name, b)
+			return len(b), cmp.Or(out.Err, ctx.Err())
+		})
+		_, err := d.Copy(ctx, toFrames, next.File, buffer)
+		why, damaged := errors.AsType[damage.Kind](err)
+		if err != nil && !damaged {
+			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
+		}
+
+		if damaged {
+			// A missing blob is not damage if its file was removed after the snapshot.
+			stillExists := d.MarkDamaged(ctx, key, name, why)
+			if stillExists || why != damage.Missing {
+				value, _ := cbor.Marshal(damage.Mark{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
+				out.Frame(frameRow, rows.PrefixDamage+key, value)
+			}
+		}
+
+		if why != damage.Missing {
+			out.Frame(frameBlob, name, nil) // the empty chunk ends the blob
+		}
+	}
+	return out.Err
+}

@@ -1,0 +1,309 @@
+package backup
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/ownership"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/spool"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/backups/frames"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file restores a backup (backup.go) into an empty store. A backup is a stream of frames, each with one row of the
+// store or one part of a blob, the content of a file. A damage mark is a row which says that a blob is corrupt or missing.
+//
+// A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to
+// its journal, a file outside the store, and the restore replays the journals on top of the backup.
+
+// Result is the result of a restore or a migration. gate.Restored explains its fields.
+type Result struct {
+	Provider registry.ID
+	Time     time.Time
+	Files    bool
+	Journals []JournalReport
+
+	Revoked, Replayed, Paused int
+	Damaged, DamagedRows      int
+	Customers                 int
+}
+
+// Options converts from gate.RestoreOptions, which explains its fields.
+type Options struct {
+	Journals      []io.Reader
+	TempDir       string
+	Rehearsal     bool
+	JournalCopies []io.Reader
+	AcceptCopies  bool
+}
+
+// Restore fills an empty store from a backup, as gate.Restore describes.
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
+		rehearsal: o.Rehearsal, acceptCopies: o.AcceptCopies}
+	return r.run(ctx, o.Journals, o.JournalCopies)
+}
+
+// Migrate fills an empty store from the backup of a read-only gate, as gate.Migrate describes.
+func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Result, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return Result{}, err
+	}
+	defer f.Close()
+
+	// The marker file beside the journal has the time of the gate's last write. Finding it needs the journal's id.
+	const maxHeader = 1 << 10
+	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
+	if err != nil {
+		return Result{}, err
+	}
+	marker, err := rollback.ReadMarker(path, id)
+	if err != nil {
+		return Result{}, err
+	}
+
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true,
+		lastWrite: marker.LastWrite}
+	return r.run(ctx, []io.Reader{f}, nil)
+}
+
+func (r *restore) run(ctx context.Context, live, copies []io.Reader) (Result, error) {
+	journals, err := readHeaders(live, copies)
+	if err != nil {
+		return Result{}, err
+	}
+
+	if err := r.begin(ctx); err != nil {
+		return Result{}, err
+	}
+	if _, shared := r.blobs.(storage.Marker); shared && r.result.Files {
+		r.digests = &digestList{lines: spool.Spool{Dir: r.tempDir}}
+		defer r.digests.close()
+	}
+	if err := r.copyRows(ctx); err != nil {
+		return Result{}, err
+	}
+
+	// The replay comes before the blobs, so that the content of an erased file is never written.
+	if err := r.replay(ctx, journals); err != nil {
+		return Result{}, err
+	}
+	if err := r.copyBlobs(ctx); err != nil {
+		return Result{}, err
+	}
+	if err := r.pauseIfJournalMissing(ctx, journals); err != nil {
+		return Result{}, err
+	}
+
+	stillRestoring := r.rehearsal
+	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
+		return Result{}, err
+	}
+	if r.rehearsal && r.result.Files {
+		err = r.checkBlobs(ctx)
+	}
+	return r.result, err
+}
+
+// restore is the state of one running restore or migration.
+type restore struct {
+	store  rows.Store
+	blobs  storage.Blobs
+	result Result
+	format int // of the backup
+
+	tempDir   string
+	rehearsal bool
+	migrating bool
+	lastWrite int64 // when the old gate last wrote customer data, in microseconds; 0 if unknown
+	migrated  int64 // the time of the last such write that the backup contains
+
+	backup *frames.Reader
+
+	acceptCopies  bool
+	backupJournal string           // the id of the journal whose gate made the backup; empty if unknown
+	journalSizes  map[string]int64 // at the time of the backup, by id
+
+	digests *digestList       // nil unless the blobs go to a bucket
+	erasing []registry.ID     // the customers whose erase was under way during the backup
+	damaged string            // the blob in the last damage mark that was read
+	changes []func(*rows.Txn) // the batch that is not yet written
+}
+
+// change adds a change to the batch, and writes the batch if it is full.
+func (r *restore) change(ctx context.Context, c func(*rows.Txn)) error {
+	r.changes = append(r.changes, c)
+	if len(r.changes) < 10*rows.PageSize {
+		return nil
+	}
+	return r.flush(ctx)
+}
+
+// flush writes the batch in one transaction.
+func (r *restore) flush(ctx context.Context) error {
+	defer func() { r.changes = nil }()
+	return r.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		for _, c := range r.changes {
+			c(t)
+		}
+		return nil
+	})
+}
+
+// begin validates the backup's header and the target store, and deletes the rows that a failed restore has left.
+func (r *restore) begin(ctx context.Context) error {
+	if !r.backup.Begins(backupMagic) {
+		return errors.New("this is not the backup of a gate")
+	}
+	var h Header
+	if err := r.backup.Next(); err != nil || r.backup.Kind != frameHeader || cbor.Unmarshal(r.backup.Value, &h) != nil {
+		return frames.ErrDamaged
+	}
+	if err := rows.CheckFormat("the backup", h.Format, rows.FormatNewest); err != nil {
+		return err
+	}
+
+	if r.migrating {
+		// If the header lacks the time of the last write, take the end of the backup's second, in microseconds.
+		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
+	}
+	if r.migrating && (!h.ReadOnly || r.lastWrite > r.migrated) {
+		return errors.New("this backup cannot be used for a migration, because the old gate was not read-only during the backup, " +
+			"or accepted writes afterwards: start that gate with --read-only, and make a new backup")
+	}
+
+	r.format = h.Format
+	r.backupJournal = h.Journal
+	r.journalSizes = map[string]int64{h.Journal: h.JournalSize}
+	r.result = Result{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
+	if h.Files && r.blobs == nil {
+		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
+	}
+
+	var storeRow rows.Gate
+	if found, err := r.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
+		return err
+	} else if found && !storeRow.Restoring {
+		return errors.New("cannot restore here, because a gate has used this store: " +
+			"restore into a new directory or an empty database")
+	}
+
+	// The read-only gate of a migration may still run.
+	err := ownership.WatchMark(ctx, r.blobs, h.Provider, func(m ownership.Mark) bool { return r.migrating && m.ReadOnly })
+	if errors.Is(err, ownership.ErrBucketInUse) {
+		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
+	} else if err != nil {
+		return err
+	}
+
+	const stillRestoring = true
+	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
+		return err
+	}
+	return rows.Each(ctx, r.store, "", func(key string, _ rows.Raw) error {
+		return r.change(ctx, func(t *rows.Txn) {
+			if key != rows.KeyGate {
+				t.Delete(key)
+			}
+		})
+	})
+}
+
+// writeGateRow writes the gate's row, and flushes the batch. No gate starts on the store while that row says restoring.
+func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
+	storeRow := rows.Gate{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
+		Rehearsal: r.rehearsal, Migrated: r.migrated}
+	r.changes = append(r.changes, func(t *rows.Txn) { t.Put(rows.KeyGate, storeRow) })
+	return r.flush(ctx)
+}
+
+// copyRows restores the rows. It stops at the first other frame, which begins a blob or ends the backup.
+func (r *restore) copyRows(ctx context.Context) error {
+	for {
+		if err := r.backup.Next(); err != nil {
+			return err
+		}
+		if r.backup.Kind != frameRow {
+			return r.flush(ctx)
+		}
+		if err := r.copyRow(ctx, r.backup.Key, r.backup.Value); err != nil {
+			return err
+		}
+	}
+}
+
+// copyRow restores one row.
+func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
+	switch {
+	case strings.HasPrefix(key, rows.PrefixJournalOffset), strings.HasPrefix(key, rows.PrefixReplayed):
+		r.noteJournalSize(key, value)
+		return nil // only this restore's replay says how far each journal is applied
+	case key == rows.KeyGate || cbor.Wellformed(value) != nil:
+		return frames.ErrDamaged
+	case r.isUploadJob(key):
+		return nil
+	}
+
+	r.noteRow(key, value)
+	if r.digests != nil {
+		if err := r.digests.add(key, value); err != nil {
+			return err
+		}
+	}
+	return r.change(ctx, func(t *rows.Txn) { t.Put(key, rows.Raw(value)) })
+}
+
+// isUploadJob reports whether a row is the job that cleans up after an upload which was under way during the backup. That
+// upload has probably succeeded, and its blob may be the customer's only copy. Other deletions are due much sooner.
+func (r *restore) isUploadJob(key string) bool {
+	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
+	if !isJob || r.migrating {
+		return false
+	}
+	j := rows.ParseJob(rest)
+	return j.Kind == rows.JobDeleteBlob && j.Due > rows.TimeKey(r.result.Time.Add(time.Hour))
+}
+
+// noteRow counts customers and damage, and notes unfinished erases.
+func (r *restore) noteRow(key string, value []byte) {
+	kind, name, _ := strings.Cut(key, "/")
+	switch kind + "/" {
+	case rows.PrefixAccount:
+		var a rows.Account
+		damaged := rows.DecodeRow(key, value, &a) != nil
+		if damaged || a.Customer {
+			r.result.Customers++
+		}
+		if damaged && r.rehearsal {
+			r.result.DamagedRows++
+		}
+		if !damaged && a.Erasing {
+			r.erasing = append(r.erasing, registry.ID(name))
+		}
+	case rows.PrefixGrant:
+		if r.rehearsal && !strings.Contains(name, "/") && rows.DecodeRow(key, value, new(rows.Grant)) != nil {
+			r.result.DamagedRows++
+		}
+	case rows.PrefixDamage:
+		var m damage.Mark
+		if cbor.Unmarshal(value, &m) == nil {
+			r.result.Damaged++
+			r.damaged = m.Blob
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/erase"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/ownership"
+	"github.com/dcann/dcann/apps/gate/internal/replay"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// journalInput is a journal that a restore replays.
+type journalInput struct {
+	id    string
+	state JournalState // journalLive or journalCopy
+	lines io.Reader    // after the header
+	read  *journal.PositionReader
+}
+
+// readHeaders returns the live journals, followed by the copies.
+func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
+	for i, f := range slices.Concat(live, copies) {
+		read := journal.NewPositionReader(f)
+		lines := bufio.NewReader(read)
+		id, err := journal.ReadHeader(lines)
+		if err != nil {
+			return nil, err
+		}
+
+		state := journalLive
+		if i >= len(live) {
+			state = journalCopy
+		}
+		journals = append(journals, journalInput{id, state, lines, read})
+	}
+	return journals, nil
+}
+
+// replay applies the journals to the restored rows.
+func (r *restore) replay(ctx context.Context, journals []journalInput) error {
+	var inputs []io.Reader
+	for _, j := range journals {
+		inputs = append(inputs, j.lines)
+	}
+
+	all := replay.New(r.store, time.Now, r.tempDir)
+	if err := all.Run(ctx, inputs...); err != nil {
+		return err
+	}
+	r.result.Revoked = all.Endings
+	r.result.Replayed = all.Others
+
+	// A replay leaves an unfinished erase to the gate. That would be too late for the files in this backup.
+	if r.result.Files {
+		for _, passport := range r.erasing {
+			if err := erase.Repeat(ctx, r.store, time.Now, passport); err != nil {
+				return err
+			}
+		}
+	}
+
+	if err := r.reportJournals(ctx, longestByID(journals)); err != nil {
+		return err
+	}
+	return r.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		r.recordReplay(t, journals)
+		return nil
+	})
+}
+
+// recordReplay records how far the journals are applied, that all other writes since the backup are lost, and that the store
+// is a copy.
+func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
+	past := rollback.ReadHistory(t)
+	if !r.migrating {
+		past.AddLostSpan(r.result.Time.Unix(), r.now()+1)
+	}
+	for _, j := range longestByID(journals) {
+		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
+		t.Put(rows.PrefixReplayed+j.id, j.read.Position())
+	}
+	t.Put(rows.KeyRollbacks, past)
+
+	var row ownership.CopyRow
+	wasCopy := t.Get(rows.KeyCopy, new(rows.Raw))
+	if r.migrating && !wasCopy && len(journals) == 1 {
+		row.Heir = journals[0].id
+	}
+	t.Put(rows.KeyCopy, row)
+}
+
+// now returns the time of the restore, which is never before the backup.
+func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
+
+// pauseIfJournalMissing checks that the restore had the whole of each journal that it needed. The missing entries may be
+// revocations and undeletes. So otherwise all live grants are paused until their holders confirm them, and purges of the
+// trash are put off.
+func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
+	complete := len(journals) > 0
+	for _, j := range r.result.Journals {
+		if r.migrating && j.State == journalShort {
+			return fmt.Errorf("the revocation journal has %d bytes, but had %d at the backup: "+
+				"point the setting 'revocations' to the journal of the old, read-only gate", j.Size, j.SizeAtBackup)
+		}
+
+		accepted := j.State == journalCopy && r.acceptCopies
+		if j.State != journalLive && !accepted {
+			complete = false
+		}
+	}
+	if complete {
+		return nil
+	}
+
+	if r.migrating {
+		return errors.New("the gate used another revocation journal in the hour before the backup: " +
+			"point the setting 'revocations' to the journal of the old, read-only gate")
+	}
+
+	r.changes = append(r.changes, func(t *rows.Txn) {
+		past := rollback.ReadHistory(t)
+		past.Incomplete = r.now()
+		t.Put(rows.KeyRollbacks, past)
+	})
+
+	return rows.Each(ctx, r.store, rows.PrefixGrant, func(key string, value rows.Raw) error {
+		var row rows.Grant
+		if strings.Contains(key, "/") { // a row of a grant's accesses
+			return nil
+		}
+		if rows.DecodeRow(rows.PrefixGrant+key, value, &row) != nil || !row.IsLive() { // a damaged row counts as revoked
+			return nil
+		}
+
+		row.Deposit.Stopped = grant.Paused
+		r.result.Paused++
+		return r.change(ctx, func(t *rows.Txn) { t.Put(rows.PrefixGrant+key, row) })
+	})
+}

@@ -1,0 +1,271 @@
+package damage
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file checks blobs against the size and digest in their rows, and keeps the list of damaged files.
+//
+// A file is a row in the store that refers to a blob, which has the content. A file is either live, in a place (the folder
+// of one strand of a holder's data), or deleted and still in the trash.
+
+// File describes a damaged file. It converts to gate.DamagedFile.
+type File struct {
+	Passport registry.ID
+	Path     string // of the place
+	Name     string // of the file
+	Deleted  bool   // it is a version in the trash
+	Blob     string // its name in the directory of files or in the bucket
+	Why      string // missing, unreadable, size or digest
+	Since    time.Time
+}
+
+// Kind is an error that says what is wrong with a blob.
+type Kind string
+
+const (
+	Missing     Kind = "missing"
+	Unreadable  Kind = "unreadable"
+	WrongSize   Kind = "size"
+	WrongDigest Kind = "digest"
+)
+
+func (f Kind) Error() string {
+	return map[Kind]string{Missing: "its content is missing", Unreadable: "its content cannot be read",
+		WrongSize: "its size has changed", WrongDigest: "its content has changed"}[f]
+}
+
+// asDamage converts an error that concerns a single blob into a Kind. It returns other errors, such as an outage,
+// unchanged.
+func asDamage(err error) error {
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return Missing
+	case errors.Is(err, syscall.EIO), errors.Is(err, fs.ErrPermission):
+		return Unreadable
+	}
+	return err
+}
+
+// Mark is the row that marks a file as damaged. It applies only while the file's row still refers to Blob.
+type Mark struct {
+	Blob  string
+	Why   Kind
+	Since int64
+}
+
+// Version is a live file, or a file in the trash. DecodeVersion sets only File for a live one.
+type Version struct {
+	key string // of its row
+	rows.TrashItem
+}
+
+// DecodeVersion decodes a row of a live or deleted file. It reports false for any other row.
+func DecodeVersion(key string, value []byte) (v Version, ok bool) {
+	v.key = key
+	if strings.HasPrefix(key, rows.PrefixTrash) {
+		return v, rows.DecodeRow(key, value, &v.TrashItem) == nil && v.Name != "" // a deleted place has no Name
+	}
+
+	if !strings.HasPrefix(key, rows.PrefixFile) {
+		return v, false
+	}
+	if rows.DecodeRow(key, value, &v.File) != nil {
+		v.File.FailClosed() // a file with a damaged row counts as one whose content is missing
+	}
+	return v, true
+}
+
+// readVersion returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
+// another blob.
+func readVersion(t *rows.Txn, key, blob string) (v Version, holder registry.ID, ok bool) {
+	value, found := t.Bytes(key)
+	v, ok = DecodeVersion(key, value)
+	if !found || !ok || v.File.Blob != blob {
+		return v, "", false
+	}
+
+	// Find the place that has the file, by trying each prefix of the file's full path. The place's row names the holder.
+	route := strings.TrimPrefix(key, rows.PrefixFile)
+	if v.Name != "" {
+		route = v.Path + "/" + v.Name
+	}
+	for path := range rows.PathsIn(route) {
+		if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
+			v.Path = path
+			v.Name = route[len(path)+1:]
+			holder = p.Holder
+		}
+	}
+	return v, holder, true
+}
+
+// Tracker checks blobs against their rows, and keeps the list of damaged files.
+type Tracker struct {
+	Store rows.Store
+	Blobs storage.Blobs
+	Now   func() time.Time
+	Log   *slog.Logger
+	count atomic.Int64 // damaged files; recount adds the marks that other gates have made
+}
+
+// MaxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
+const MaxPreverifiedSize = 256 << 10
+
+// OpenBlob opens the content of a file. The error may be a Kind.
+func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser, error) {
+	if storage.CheckName(f.Blob) != nil { // the row is damaged
+		return nil, Missing
+	}
+	content, err := d.Blobs.Open(ctx, f.Blob)
+	return content, asDamage(err)
+}
+
+// VerifyForRead checks an open blob as far as a read can afford: a small file by its digest, a large one by its size. It
+// returns the content. The error may be a Kind.
+func VerifyForRead(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
+	if f.Size < 0 || f.Size > MaxPreverifiedSize {
+		size, err := content.Seek(0, io.SeekEnd)
+		if err == nil && size != f.Size {
+			err = WrongSize
+		}
+		return content, err
+	}
+
+	whole := bytes.NewBuffer(make([]byte, 0, f.Size+bytes.MinRead))
+	if _, err := whole.ReadFrom(io.LimitReader(content, f.Size+1)); err != nil {
+		return nil, asDamage(err)
+	}
+	sum := sha256.Sum256(whole.Bytes())
+	return bytes.NewReader(whole.Bytes()), compareContent(f, int64(whole.Len()), sum[:])
+}
+
+func compareContent(f rows.File, size int64, sum []byte) error {
+	switch {
+	case size != f.Size:
+		return WrongSize
+	case f.SHA256 != nil && !bytes.Equal(sum, f.SHA256):
+		return WrongDigest
+	}
+	return nil
+}
+
+// CopyBufferSize is the size of the buffer for Tracker.Copy.
+const CopyBufferSize = 256 << 10
+
+// Copy writes a whole blob to w, verifies it, and returns its SHA-256. The error may be a Kind.
+func (d *Tracker) Copy(ctx context.Context, w io.Writer, f rows.File, buffer []byte) ([]byte, error) {
+	content, err := d.OpenBlob(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+
+	hash := sha256.New()
+	plain := struct{ io.Reader }{content} // hides any WriteTo method, so that the buffer is used
+	size, err := io.CopyBuffer(io.MultiWriter(hash, w), plain, buffer)
+	if err != nil {
+		return nil, asDamage(err)
+	}
+	return hash.Sum(nil), compareContent(f, size, hash.Sum(nil))
+}
+
+// WriterFunc makes an io.Writer of a function.
+type WriterFunc func([]byte) (int, error)
+
+func (f WriterFunc) Write(b []byte) (int, error) { return f(b) }
+
+// MarkDamaged marks the file in a row as damaged. It returns false if the file was replaced or removed meanwhile. It only
+// logs a failure of the store, because the damage will be found again.
+func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (current bool) {
+	var v Version
+	var oldMark Mark
+	err := d.Store.View(ctx, func(t *rows.Txn) error {
+		v, _, current = readVersion(t, key, blob)
+		t.Get(rows.PrefixDamage+key, &oldMark)
+		return nil
+	})
+
+	alreadyMarked := oldMark.Blob == blob && oldMark.Why == why
+	if err == nil && (!current || alreadyMarked) {
+		return current
+	}
+
+	d.Log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
+	err = d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
+		t.Put(rows.PrefixDamage+key, Mark{blob, why, d.Now().Unix()})
+		return nil
+	})
+	if err != nil {
+		d.Log.Error("a damaged file could not be added to the list of damaged files", "blob", blob, "error", err)
+	} else if oldMark.Why == "" {
+		d.count.Add(1)
+	}
+	return true
+}
+
+func (d *Tracker) unmark(ctx context.Context, key string) error {
+	return d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
+		t.Delete(rows.PrefixDamage + key)
+		return nil
+	})
+}
+
+// Each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
+func (d *Tracker) Each(ctx context.Context, fn func(Version, File) error) error {
+	return rows.Each(ctx, d.Store, rows.PrefixDamage, func(key string, m Mark) error {
+		var v Version
+		var holder registry.ID
+		var current bool
+		err := d.Store.View(ctx, func(t *rows.Txn) error {
+			v, holder, current = readVersion(t, key, m.Blob)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		if !current {
+			return d.unmark(ctx, key)
+		}
+		return fn(v, File{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
+			Deleted: strings.HasPrefix(key, rows.PrefixTrash), Since: time.Unix(m.Since, 0).UTC()})
+	})
+}
+
+// Count returns the number of damaged files, without I/O.
+func (d *Tracker) Count() int64 { return d.count.Load() }
+
+// Recount updates the result of Count from the store.
+func (d *Tracker) Recount(ctx context.Context) error {
+	var n int64
+	err := d.Each(ctx, func(Version, File) error { n++; return nil })
+	if err == nil {
+		d.count.Store(n)
+	}
+	return err
+}
+
+// Warnings returns the lines for gate.Gate.Ready.
+func (d *Tracker) Warnings() []string {
+	if n := d.count.Load(); n > 0 {
+		return []string{fmt.Sprintf(`damaged files: %d; "dcann gate file damaged" lists them`, n)}
+	}
+	return nil
+}

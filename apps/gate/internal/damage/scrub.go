@@ -1,0 +1,224 @@
+package damage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// scrubPage is the number of rows in a page, for each worker.
+const scrubPage = 100
+
+// Scrub reads the content of all stored files, to find those that are corrupt or missing. It records each such file in a
+// row, its damage mark. It also adds what earlier releases did not store: the SHA-256 of a file, and the checksum of a row.
+//
+// A pass goes through the rows in the order of their keys, one page at a time. A scrub is not safe for concurrent use.
+type Scrub struct {
+	*Tracker
+	pace    scrubPace
+	buffers chan []byte  // one for each idle worker
+	checked atomic.Int64 // files
+}
+
+// NewScrub returns a scrub that runs at full speed.
+func NewScrub(d *Tracker) *Scrub {
+	return &Scrub{Tracker: d, pace: scrubPace{workers: 1}}
+}
+
+// All makes a complete pass. It continues after a failure, and returns the first one.
+func (s *Scrub) All(ctx context.Context) (failure error) {
+	for after := ""; ; {
+		next, err := s.page(ctx, after)
+		failure = cmp.Or(failure, err)
+		if next == "" || next == after { // finished, or stuck
+			recountErr := s.Recount(ctx)
+			return errors.Join(failure, recountErr)
+		}
+		after = next
+	}
+}
+
+// page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
+// row whose check fails, and counts that row as done, so that one file cannot block the scrub.
+func (s *Scrub) page(ctx context.Context, after string) (string, error) {
+	// The prefixes are in the order of keys.
+	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} {
+		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
+		// at their start.
+		from, within := strings.CutPrefix(after, prefix)
+		if !within && after > prefix {
+			continue
+		} else if !within {
+			from = ""
+		}
+
+		var batch []rows.KeyValue[rows.Raw]
+		err := s.Store.View(ctx, func(t *rows.Txn) error {
+			batch = rows.Scan[rows.Raw](t, prefix, from, scrubPage*s.pace.workers)
+			return nil
+		})
+		if err != nil {
+			return after, err
+		}
+
+		if len(batch) == 0 {
+			continue
+		}
+
+		last, err := s.checkRows(ctx, prefix, batch)
+		if ctx.Err() != nil {
+			return after, ctx.Err()
+		}
+		if err != nil {
+			return last, fmt.Errorf("scrub: %w", err)
+		}
+		return last, s.pause(ctx, scrubPause)
+	}
+	return "", nil
+}
+
+// checkRows lets the workers check rows until one check fails. It returns the key of the last row whose check has begun.
+func (s *Scrub) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.Raw]) (last string, _ error) {
+	if cap(s.buffers) != s.pace.workers {
+		s.buffers = make(chan []byte, s.pace.workers)
+		for range s.pace.workers {
+			s.buffers <- make([]byte, CopyBufferSize)
+		}
+	}
+
+	var workers errgroup.Group
+	var failed atomic.Bool
+	for _, e := range rows {
+		buffer := <-s.buffers
+		if failed.Load() {
+			s.buffers <- buffer
+			break
+		}
+
+		last = prefix + e.Key
+		workers.Go(func() error {
+			err := s.checkRow(ctx, prefix+e.Key, e.Value, buffer)
+			if err != nil {
+				failed.Store(true)
+			}
+			s.buffers <- buffer
+			return err
+		})
+	}
+	return last, workers.Wait()
+}
+
+func (s *Scrub) checkRow(ctx context.Context, key string, value, buffer []byte) error {
+	if v, ok := DecodeVersion(key, value); ok {
+		s.checked.Add(1)
+		return s.checkFile(ctx, v, buffer)
+	}
+	if id, ok := strings.CutPrefix(key, rows.PrefixAccount); ok {
+		return addChecksum(ctx, s, key, value, func(*rows.Account) registry.ID { return registry.ID(id) })
+	}
+	if name, ok := strings.CutPrefix(key, rows.PrefixGrant); ok && !strings.Contains(name, "/") { // a slash marks a row of accesses
+		return addChecksum(ctx, s, key, value, func(row *rows.Grant) registry.ID { return row.Content.Iss })
+	}
+	return nil
+}
+
+// addChecksum rewrites a row that has no checksum. It logs a damaged row, and leaves it unchanged. lock returns the name of
+// the row's lock.
+func addChecksum[V any](ctx context.Context, s *Scrub, key string, value []byte, lock func(*V) registry.ID) error {
+	var row V
+	if err := rows.DecodeRow(key, value, &row); err != nil {
+		s.Store.LogDamaged(key, err)
+		return nil
+	}
+
+	if rows.HasChecksum(value) {
+		return nil
+	}
+
+	err := s.Store.Update(ctx, lock(&row), func(t *rows.Txn) error {
+		if current, _ := t.Bytes(key); string(current) == string(value) {
+			t.Put(key, &row)
+		}
+		return nil
+	})
+	pauseErr := s.pause(ctx, scrubPause)
+	return cmp.Or(err, pauseErr)
+}
+
+// checkFile reads a file, and updates its damage mark and its digest.
+func (s *Scrub) checkFile(ctx context.Context, v Version, buffer []byte) error {
+	if s.Blobs == nil { // the gate has switched to an upstream
+		return nil
+	}
+	if err := s.pause(ctx, scrubPause); err != nil {
+		return err
+	}
+
+	paced := WriterFunc(func(b []byte) (int, error) {
+		return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate)
+	})
+	sum, err := s.Copy(ctx, paced, v.File, buffer)
+	if why, ok := errors.AsType[Kind](err); ok {
+		s.MarkDamaged(ctx, v.key, v.File.Blob, why)
+		return nil
+	} else if err != nil {
+		return err
+	}
+
+	if v.File.SHA256 == nil {
+		if err := s.addDigest(ctx, v, sum); err != nil {
+			return err
+		}
+	}
+
+	// The file is intact, so remove its damage mark if it has one.
+	if marked, err := s.Store.Read(ctx, rows.PrefixDamage+v.key, new(rows.Raw)); !marked {
+		return err
+	}
+	return s.unmark(ctx, v.key)
+}
+
+// addDigest stores the SHA-256 of a file, unless the file was replaced meanwhile.
+func (s *Scrub) addDigest(ctx context.Context, v Version, sum []byte) error {
+	var holder registry.ID
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
+		_, holder, _ = readVersion(t, v.key, v.File.Blob)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	return s.Store.Update(ctx, holder, func(t *rows.Txn) error {
+		latest, _, ok := readVersion(t, v.key, v.File.Blob)
+		if !ok {
+			return nil
+		}
+
+		latest.File.SHA256 = sum
+		if strings.HasPrefix(v.key, rows.PrefixFile) {
+			t.Put(v.key, latest.File)
+		} else {
+			t.Put(v.key, latest.TrashItem)
+		}
+		return nil
+	})
+}
+
+// pause waits for as long as the pace makes of d, a pause at the slowest pace. It returns ctx's error.
+func (s *Scrub) pause(ctx context.Context, d time.Duration) error {
+	if s.pace.pauses > 0 {
+		timeutil.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))
+	}
+	return ctx.Err()
+}

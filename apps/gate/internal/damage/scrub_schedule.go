@@ -1,0 +1,147 @@
+package damage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// This file decides when the background scrub runs, and how fast.
+
+const (
+	ScrubDelay   = 10 * time.Second // after the gate's start
+	scrubRecheck = time.Hour        // between two checks of a damaged file, which the provider may have repaired
+
+	// The slowest pace. A vault that would take over a quarter of gate.Config.ScrubEvery at this pace is read faster.
+	scrubPause = 10 * time.Millisecond // for each file, and for each row that gets its checksum
+	scrubRate  = 16 << 20              // bytes per second
+
+	maxScrubWorkers = 64
+)
+
+// scrubPace says how fast a scrub reads.
+type scrubPace struct {
+	workers int     // files that are read at once
+	pauses  float64 // the factor for each worker's pauses; 0 for full speed
+}
+
+// paceFor returns the pace for a vault of this size. The pauses take up to a quarter of the period, and leave the rest for
+// the reading itself.
+func paceFor(size rows.Usage, period time.Duration) scrubPace {
+	slowest := float64(size.Files)*scrubPause.Seconds() + float64(size.Bytes)/scrubRate
+	speedup := max(1, slowest/(period.Seconds()/4))
+	workers := min(math.Ceil(speedup), maxScrubWorkers)
+	return scrubPace{workers: int(workers), pauses: workers / speedup}
+}
+
+// BackgroundScrub is the paced scrub. It saves its position after each page, so that it survives a restart.
+type BackgroundScrub struct {
+	*Scrub
+	period    time.Duration // gate.Config.ScrubEvery
+	journal   string        // the id of this gate's journal
+	rechecked time.Time     // when the damaged files were last checked
+}
+
+// NewBackgroundScrub returns a scrub that reads all files once in each period. journal is the id of the gate's journal.
+func NewBackgroundScrub(d *Tracker, period time.Duration, journal string) *BackgroundScrub {
+	s := &BackgroundScrub{Scrub: NewScrub(d), period: period, journal: journal, rechecked: d.Now()}
+	s.pace = paceFor(rows.Usage{}, period)
+	return s
+}
+
+// Resume continues the pass from its saved position, or begins one if that is due. It returns when the pass ends or a check
+// fails.
+func (s *BackgroundScrub) Resume(ctx context.Context) error {
+	for {
+		if err := s.recheckDamaged(ctx); err != nil {
+			return err
+		}
+
+		var row rows.Scrub
+		if _, err := s.Store.Read(ctx, rows.KeyScrub, &row); err != nil || !s.mayRun(row) {
+			return err
+		}
+		if row.After == "" || row.Began == 0 { // a new pass, or one that an earlier release has begun
+			size, err := s.measure(ctx)
+			if err != nil {
+				return err
+			}
+			row = rows.Scrub{After: row.After, Finished: row.Finished, Began: s.Now().Unix(), Size: size}
+		}
+
+		if err := s.advance(ctx, row); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *BackgroundScrub) recheckDamaged(ctx context.Context) error {
+	if s.Now().Sub(s.rechecked) <= scrubRecheck {
+		return nil
+	}
+
+	s.rechecked = s.Now()
+	buffer := make([]byte, CopyBufferSize)
+	return s.Each(ctx, func(v Version, _ File) error { return s.checkFile(ctx, v, buffer) })
+}
+
+// mayRun reports whether a pass is due, or is under way and not at another gate. A pass that began in the future counts as old.
+func (s *BackgroundScrub) mayRun(row rows.Scrub) bool {
+	if row.After != "" {
+		return !row.Lease.Excludes(s.journal, s.Now())
+	}
+	age := s.Now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
+	return age >= s.period || age < -rows.LeaseLife
+}
+
+// measure adds up the files of all customers.
+func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
+	addUp := passes.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		for _, e := range page {
+			var a rows.Account
+			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
+				size.Add(1, a.Held)
+			}
+		}
+		timeutil.Sleep(ctx, scrubPause)
+		return nil
+	})
+
+	err := passes.RunStages(ctx, []passes.Stage{addUp})
+	return size, err
+}
+
+// advance checks one page, and saves the position.
+func (s *BackgroundScrub) advance(ctx context.Context, row rows.Scrub) error {
+	s.pace = paceFor(row.Size, s.period)
+	next, failure := s.page(ctx, row.After)
+	if failure != nil && next == row.After {
+		return failure
+	}
+
+	row.After = next
+	row.Checked += s.checked.Swap(0)
+	row.Lease = rows.Lease{Journal: s.journal, Renewed: s.Now().Unix()}
+	if next == "" {
+		row.Finished = s.Now().Unix()
+	}
+	err := s.Store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
+		var current rows.Scrub
+		if t.Get(rows.KeyScrub, &current) && !s.mayRun(current) { // another gate was faster
+			return nil
+		}
+
+		// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
+		if next == "" || t.Get(next, new(rows.Raw)) {
+			t.Put(rows.KeyScrub, row)
+		}
+		return nil
+	})
+	return errors.Join(failure, err)
+}

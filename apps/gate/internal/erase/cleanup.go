@@ -1,0 +1,221 @@
+package erase
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+)
+
+// Cleanup removes what only a search can find of erased customers. Each of its two passes serves all erasures that
+// were waiting when it began:
+//
+//   - in the store: invitations, leftover jobs, and the free pages of the store's file;
+//   - in the file storage: orphans.
+type Cleanup struct {
+	Store    rows.Store
+	Provider registry.ID
+	Orphans  *files.Orphans
+	Deleter  *files.Deleter
+	Wiper    storage.Wiper // may be nil
+	Now      func() time.Time
+	Log      *slog.Logger
+}
+
+// cleanupRest is the pause after a pass through a large store, in which further erasures gather.
+const cleanupRest = time.Hour
+
+// erasureBatch has the waiting erasures that one run serves, by the keys of their rows.
+type erasureBatch map[string]Waiting
+
+// cleanupStage is a stage that works for a batch.
+type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error
+
+func (c *Cleanup) stagesOf(queue string) []cleanupStage {
+	if queue == rows.PrefixErasedRows {
+		return []cleanupStage{c.dropInvitations, c.dropJobs, c.wipe}
+	}
+	return []cleanupStage{c.findOrphans, c.deleteOrphans}
+}
+
+// Passes returns the searches of the store and of the file storage.
+func (c *Cleanup) Passes() []passes.Pass {
+	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
+	inFiles.Hold = c.Deleter.Hold
+	return []passes.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
+}
+
+// pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
+func (c *Cleanup) pass(name, queue string) passes.Pass {
+	p := passes.Pass{Name: name, Poll: time.Minute}
+	p.Due = func(ctx context.Context, last passes.Row) (string, error) {
+		if last.Items >= files.SmallStore && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
+			return "", nil
+		}
+		if waiting, err := c.Store.HasRows(ctx, queue); !waiting {
+			return "", err
+		}
+		return rows.RandomName(), nil
+	}
+
+	p.Stages = func(goal string) []passes.Stage {
+		load := func(ctx context.Context) (erasureBatch, error) { return c.load(ctx, queue, goal) }
+		return append([]passes.Stage{c.tag(queue, goal)}, c.bind(queue, load)...)
+	}
+	return p
+}
+
+// with returns a copy of c that uses another deleter.
+func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
+	other := *c
+	other.Deleter = deleter
+	return &other
+}
+
+// Finish serves all erasures in a queue now, at full speed.
+func (c *Cleanup) Finish(ctx context.Context, queue string) error {
+	batch, err := c.load(ctx, queue, "")
+	if err != nil {
+		return err
+	}
+	return passes.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
+}
+
+// bind returns the stages of a queue for the batch that load returns.
+func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []passes.Stage) {
+	for _, run := range append(c.stagesOf(queue), c.dequeue) {
+		stages = append(stages, func(ctx context.Context, after string, step passes.StepFunc) error {
+			batch, err := load(ctx)
+			if err != nil || len(batch) == 0 {
+				return err
+			}
+			return run(ctx, batch, after, step)
+		})
+	}
+	return stages
+}
+
+func (c *Cleanup) tag(queue, goal string) passes.Stage {
+	return passes.Walk(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
+			for _, e := range page {
+				var w Waiting
+				if t.Get(queue+e.Key, &w) {
+					w.Run = goal
+					t.Put(queue+e.Key, w)
+				}
+			}
+			return nil
+		})
+	})
+}
+
+// load returns the erasures in a queue that are tagged with goal, or all if goal is empty.
+func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
+	batch := erasureBatch{}
+	err := rows.Each(ctx, c.Store, queue, func(key string, w Waiting) error {
+		if goal == "" || w.Run == goal {
+			batch[queue+key] = w
+		}
+		return nil
+	})
+	return batch, err
+}
+
+func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ passes.StepFunc) error {
+	if err := c.Store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
+		return err
+	}
+	for key, w := range batch {
+		c.Log.Info("a search for the remains of an erased customer has finished",
+			"customer", w.Customer, "in", path.Base(path.Dir(key)))
+	}
+	return nil
+}
+
+// times returns when each customer was last erased, by alias.
+func (b erasureBatch) times() map[string]int64 {
+	times := map[string]int64{}
+	for _, w := range b {
+		times[w.Customer] = max(times[w.Customer], w.Time)
+	}
+	return times
+}
+
+// dropInvitations removes the invitations that the customers had redeemed.
+func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+	erased := batch.times()
+	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		for _, e := range page {
+			var row accounts.InvitationRow
+			if rows.DecodeRow("", e.Value, &row) != nil || erased[rows.PassportAlias(row.By)] == 0 {
+				continue
+			}
+
+			err := c.Store.Update(ctx, row.By, func(t *rows.Txn) error {
+				rejoined := t.Account(row.By).Customer && row.Redeemed > erased[rows.PassportAlias(row.By)]
+				if !rejoined {
+					accounts.DropInvitation(t, e.Key)
+				}
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return passes.Walk(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
+}
+
+// dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
+func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+	erased := batch.times()
+	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		var keys []string
+		err := c.Store.View(ctx, func(t *rows.Txn) error {
+			for _, e := range page {
+				if isLeftOver(t, rows.ParseJob(e.Key), erased) {
+					keys = append(keys, rows.PrefixJob+e.Key)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return c.Store.DeleteAll(ctx, keys)
+	}
+	return passes.Walk(c.Store, rows.PrefixJob, visit)(ctx, after, step)
+}
+
+// isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
+func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
+	switch j.Kind {
+	case rows.JobPurge:
+		passport, _, _ := strings.Cut(j.Subject, "/")
+		return erased[rows.Alias(passport)] != 0 && !t.Get(rows.PrefixTrash+j.Subject, new(rows.Raw))
+	case rows.JobErase:
+		return !t.Account(registry.ID(j.Subject)).Erasing
+	case rows.JobDropUnused, rows.JobAccept:
+		return !t.Get(rows.PrefixPlace+j.Subject, new(rows.Raw))
+	}
+	return false
+}
+
+func (c *Cleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
+	if c.Wiper == nil {
+		return nil
+	}
+	return c.Wiper.Wipe(ctx)
+}

@@ -1,0 +1,153 @@
+package erase
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Eraser has the steps of an erase, and finishes an erase that has failed. gate.Customers takes the steps in their order.
+type Eraser struct {
+	Store    rows.Store
+	Parties  *parties.Resolver
+	Provider *parties.Provider
+	Grants   *grants.Set
+	Trash    *trash.Bin
+	Deleter  *files.Deleter
+	Orphans  *files.Orphans
+	Cleanup  *Cleanup
+	Now      func() time.Time
+}
+
+// Erase blocks a customer, ends her grants, and removes her rows and her folders at an upstream. It leaves jobs that delete
+// her blobs, and queues the search for her remains. known is false if the store has no such customer.
+func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
+	err := er.MarkErasing(ctx, passport)
+	if errors.Is(err, vault.NotFound) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+
+	return true, er.removeData(ctx, er.Deleter.OnRequest(), passport)
+}
+
+// MarkErasing blocks a customer, and writes her erase to the journal.
+func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
+	return accounts.UpdateCustomer(ctx, er.Store, passport, func(t *rows.Txn, a rows.Account) error {
+		if a.Erasing {
+			return nil
+		}
+
+		now := er.Now()
+
+		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
+		// again.
+		if a.BlockAct != 0 {
+			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
+		}
+
+		// This alias changes if she joins again, so a replay of the entry does not erase her new data.
+		alias := accounts.ReadCustomer(t, passport).Alias(passport)
+		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
+
+		a.Blocked = true
+		a.Erasing = true
+		a.Counter = counter
+		a.BlockAct = counter
+		t.PutAccount(passport, a)
+
+		// This job resumes the erase after a failure. A clock that is ahead must not put it off.
+		t.Schedule(er.Provider.EarliestNow().Add(10*time.Minute), rows.JobErase, string(passport))
+		return nil
+	})
+}
+
+// removeData ends the grants and removes the data of a customer who is marked as erasing. For any other passport it does nothing.
+func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
+	var a rows.Account
+	var ownPlaces []rows.Place
+	err := er.Store.View(ctx, func(t *rows.Txn) error {
+		a = t.Account(passport)
+		ownPlaces = t.PlacesOf(passport)
+		return nil
+	})
+	if err != nil || !a.Erasing {
+		return err
+	}
+
+	if err := er.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+		return err
+	}
+	if err := er.Grants.StopLeftBehind(ctx, passport); err != nil {
+		return err
+	}
+	const anyPlace = ""
+	if err := er.Grants.RevokeAll(ctx, passport, anyPlace); err != nil {
+		return err
+	}
+
+	for _, p := range ownPlaces {
+		if err := deleter.DeleteFolder(ctx, p.Path); err != nil {
+			return err
+		}
+	}
+
+	e := erasure{store: er.Store, trash: er.Trash, now: er.Now, holder: passport}
+	if err := e.run(ctx); err != nil {
+		return err
+	}
+	return er.Parties.Forget(passport)
+}
+
+// HasOrphans searches the whole file storage for orphans of a passport. A storage that cannot be listed has none.
+func (er *Eraser) HasOrphans(ctx context.Context, passport registry.ID) (bool, error) {
+	origin := files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
+	orphans, err := er.Orphans.Find(ctx, origin.Matches)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
+	}
+	if len(orphans) > 0 { // also if the search has failed later
+		return true, nil
+	}
+	return false, err
+}
+
+// QueueOrphans queues the deletion of a passport's orphans. A passport that the store does not know can have orphans, as
+// after a rollback.
+func (er *Eraser) QueueOrphans(ctx context.Context, passport registry.ID) error {
+	return er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		Queue(t, rows.PrefixErasedFiles, Waiting{Customer: rows.PassportAlias(passport)}, er.Now())
+		return nil
+	})
+}
+
+// Hold returns why the files of an erased customer cannot be deleted now, or nil. Blobs are deleted by jobs, which a copy of
+// the gate holds back. At an upstream, the provider's request deletes directly.
+func (er *Eraser) Hold(ctx context.Context) error { return er.Deleter.OnRequest().Hold(ctx) }
+
+// CleanFiles deletes the orphans of all erased customers now.
+func (er *Eraser) CleanFiles(ctx context.Context) error {
+	return er.Cleanup.with(er.Deleter.OnRequest()).Finish(ctx, rows.PrefixErasedFiles)
+}
+
+// CleanRows removes the remains of all erased customers from the store now.
+func (er *Eraser) CleanRows(ctx context.Context) error {
+	return er.Cleanup.Finish(ctx, rows.PrefixErasedRows)
+}
+
+// Resume is the job that finishes an erase after a failure.
+func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
+	return er.removeData(ctx, er.Deleter, passport)
+}

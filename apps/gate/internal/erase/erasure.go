@@ -1,0 +1,186 @@
+package erase
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// This file removes an erased customer's rows from the store. gate.Customers.Erase uses it, and so does a replay of the journal
+// (the file of revocations and deletions that is applied again after the store has lost commits).
+//
+// Only rows are removed here. For the contents of the customer's files, the erasure schedules jobs: rows that make the gate do
+// the work later, in the background.
+
+// keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
+// passport, and the last one tells the company that the grant has ended.
+const keepEndings = 30 * 24 * time.Hour
+
+// erasure removes the rows that are filed under one customer. It uses only the store, and can be repeated after a failure.
+type erasure struct {
+	store  rows.Store
+	trash  *trash.Bin
+	now    func() time.Time
+	holder registry.ID
+
+	// replayed is true if the erase comes from the journal. The customer may have joined again since, and the files of
+	// that later period must stay.
+	replayed bool
+}
+
+// Repeat removes the rows of a customer whose erase is known from a journal or a backup.
+func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
+	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
+	return e.run(ctx)
+}
+
+// Waiting is an erased customer whose remains Cleanup must still search for.
+type Waiting struct {
+	Customer, Period string // as in files.Origin; Period is empty if the store did not know her
+	Replayed         bool
+	Time             int64
+	Restored         int64  // rows.Gate.Restored at that time
+	Run              string // the goal of the run that serves it
+}
+
+// FailClosed leaves an erasure that matches nobody.
+func (w *Waiting) FailClosed() { *w = Waiting{} }
+
+// Queue adds an erasure to the queue with this prefix.
+func Queue(t *rows.Txn, queue string, w Waiting, now time.Time) {
+	var storeRow rows.Gate
+	t.Get(rows.KeyGate, &storeRow)
+	w.Time = now.Unix()
+	w.Restored = storeRow.Restored
+	t.Put(queue+rows.TimeKey(now)+rows.RandomName()[:8], w)
+}
+
+func (e erasure) run(ctx context.Context) error {
+	for {
+		var found bool
+		if err := e.update(ctx, func(t *rows.Txn) { found = e.dropBatch(t) }); err != nil {
+			return err
+		}
+		if !found {
+			return e.update(ctx, e.dropAccount)
+		}
+	}
+}
+
+func (e erasure) update(ctx context.Context, fn func(*rows.Txn)) error {
+	return e.store.Update(ctx, e.holder, func(t *rows.Txn) error { fn(t); return nil })
+}
+
+// dropBatch removes one batch of the customer's rows: first grants, then places (the customer's folders), then the trash and
+// the lists. It reports whether it found any.
+func (e erasure) dropBatch(t *rows.Txn) bool {
+	holderKey := string(e.holder) + "/"
+	if batch := rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+holderKey, "", rows.PageSize); len(batch) > 0 {
+		for _, g := range batch {
+			e.stripGrant(t, grant.Name(g.Key))
+		}
+		return true
+	}
+
+	if ownPlaces := t.PlacesOf(e.holder); len(ownPlaces) > 0 {
+		p := ownPlaces[0]
+
+		// First delete the marks on the place's damaged files, and the place itself once none is left.
+		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
+			e.trash.DropPlace(t, p)
+		}
+		rewindScrub(t, rows.PrefixFile+p.Path+"/")
+		return true
+	}
+
+	for _, d := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+holderKey, "", rows.PageSize) {
+		t.Schedule(rows.AtOnce, rows.JobDeleteBlob, d.Value.File.Blob)
+	}
+	for _, prefix := range []string{rows.PrefixTrash, rows.PrefixDamage + rows.PrefixTrash, rows.PrefixHolderPlace} {
+		if t.DeleteBatch(prefix + holderKey) {
+			return true
+		}
+	}
+	if isGrantee(t, e.holder) {
+		return false
+	}
+	return t.DeleteBatch(rows.PrefixReceipt + holderKey)
+}
+
+// isGrantee reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
+// company a place by mistake, and then erase that customer. The company's receipts must survive this.
+func isGrantee(t *rows.Txn, id registry.ID) bool {
+	var text string
+	var row rows.Grant
+	first := rows.Scan[rows.Raw](t, rows.PrefixReceipt+string(id)+"/", "", 1)
+	if len(first) == 0 || rows.DecodeRow("", first[0].Value, &text) != nil {
+		return false
+	}
+
+	r, err := grant.ParseReceipt(text)
+	return err == nil && t.Get(rows.PrefixGrant+string(r.Grant), &row) && row.Content.Grantee.ID == id
+}
+
+// stripGrant ends a grant, and keeps only the fields that identify no passport: the grantee, the expiry and how it ended.
+// They tell the grantee that the grant has ended, and prevent a second deposit. grants/retention.go removes the row later.
+func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
+	var row rows.Grant
+	var signed rows.GrantTexts
+	key := string(name)
+	t.Get(rows.PrefixGrant+key, &row)
+	t.Get(rows.PrefixGrantTexts+key, &signed)
+
+	if row.IsLive() {
+		journal.ApplyEnding(t, journal.Ending{Grant: name}, &row)
+		t.Schedule(rows.AtOnce, rows.JobReceipt, key) // signs the receipt of the revocation
+	}
+
+	t.DeleteBatch(rows.PrefixGrant + key + "/") // the access counts
+	row.Content = grant.Content{Grantee: row.Content.Grantee, Exp: row.Content.Exp}
+	row.Appended = rows.Usage{}
+	row.Deposit.Key = ""
+	row.Deposit.Time = 0
+
+	t.Put(rows.PrefixGrant+key, row)
+	t.Put(rows.PrefixGrantTexts+key, rows.GrantTexts{Ended: signed.Ended})
+	t.Put(rows.PrefixStripped+key, e.now().Add(keepEndings).Unix())
+	t.Delete(rows.PrefixHolderGrant + string(e.holder) + "/" + key)
+}
+
+// dropAccount deletes the account and its usage, and queues the searches for the customer's remains.
+func (e erasure) dropAccount(t *rows.Txn) {
+	holderKey := string(e.holder)
+
+	waiting := Waiting{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder),
+		Replayed: e.replayed}
+	Queue(t, rows.PrefixErasedRows, waiting, e.now())
+	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
+
+	t.Lock(rows.PrefixUsage)
+	t.DeleteBatch(rows.PrefixUsage + holderKey + "/")
+	if !isGrantee(t, e.holder) {
+		t.Delete(rows.PrefixReceipt + holderKey + "~") // the time of the last receipt
+	}
+	t.Delete(rows.PrefixAccount + holderKey)
+	t.Delete(rows.PrefixCustomer + holderKey)
+
+	rewindScrub(t, rows.PrefixAccount+holderKey)
+	rewindScrub(t, rows.PrefixTrash+holderKey)
+}
+
+// rewindScrub resets the saved position of the scrub, the background check of all files, if the position has this prefix.
+// The position is a row's key, and so could identify the erased customer. The scrub restarts at the first row of the same
+// type.
+func rewindScrub(t *rows.Txn, prefix string) {
+	if at := (rows.Scrub{}); t.Get(rows.KeyScrub, &at) && strings.HasPrefix(at.After, prefix) {
+		at.After = prefix[:2] // the row type, such as "f/"
+		t.Put(rows.KeyScrub, at)
+	}
+}

@@ -1,0 +1,84 @@
+package erase
+
+import (
+	"context"
+	"errors"
+	"path"
+
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+)
+
+// This file has the stages of Cleanup that search the file storage.
+
+// origins returns the origins of the names that a batch erases.
+func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.OriginSet, error) {
+	var storeRow rows.Gate
+	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)
+
+	set := files.NewOriginSet(c.Provider)
+	for _, w := range batch {
+		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
+		lostWrites := w.Replayed || storeRow.Restored != w.Restored
+		switch {
+		case w.Customer == "", w.Replayed && c.Deleter.AtUpstream(): // a replay never contacts an upstream
+		case lostWrites && w.Period == "":
+			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again",
+				"customer", w.Customer)
+		case lostWrites:
+			set.Add(w.Customer, w.Period)
+		default:
+			set.Add(w.Customer, "")
+		}
+	}
+	return set, err
+}
+
+// findOrphans lists the file storage, and notes the names that may be an erased customer's.
+func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+	erased, err := c.origins(ctx, batch)
+	if err != nil || erased.Empty() {
+		return err
+	}
+
+	err = c.Orphans.List(ctx, after, func(name, position string) error {
+		if erased.Matches(path.Base(name)) {
+			err := c.Store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
+			if err != nil {
+				return err
+			}
+		}
+		return step(position, 1)
+	})
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	return err
+}
+
+// deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
+func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
+	var names, keys []string
+	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
+		names = append(names, name)
+		keys = append(keys, rows.PrefixSuspect+name)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	orphans, err := c.Orphans.Among(ctx, names)
+	if err != nil {
+		return err
+	}
+
+	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
+	for _, orphan := range orphans {
+		if err := c.Deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
+			return err
+		}
+	}
+	return c.Store.DeleteAll(ctx, keys)
+}

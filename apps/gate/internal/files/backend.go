@@ -1,0 +1,125 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Backend stores the files of all places (the folders of the holders' strands). There are two implementations: the
+// gate's own blobs (backend_blob.go), and an existing server behind the gate (backend_upstream.go).
+//
+// The caller has authorised the request. Read and Write take a ResponseWriter, because http.ServeContent and the proxy
+// stream to one. A target is a file or a folder within a place.
+type Backend interface {
+	// Read answers a GET or HEAD.
+	Read(w http.ResponseWriter, r *http.Request, at rows.Target) error
+	// list returns a page of a folder's listing, in the gate's format.
+	list(ctx context.Context, at rows.Target, q listQuery) (vault.Listing, error)
+	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
+	// that ignores case. For a target that does not exist, either result is allowed.
+	hasExactName(ctx context.Context, at rows.Target) (bool, error)
+	// Write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
+	Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error
+	// add stores a new file, and keeps it only if its completion succeeds.
+	add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error
+	// remove removes a file permanently, including its versions in the trash.
+	remove(ctx context.Context, at rows.Target) error
+	// ClearPlace is called after the place at path was deleted.
+	ClearPlace(ctx context.Context, path string) error
+	// has reports whether a file or a non-empty folder exists under exactly this name.
+	has(ctx context.Context, at rows.Target) (bool, error)
+	// isEmpty reports whether a place has no files.
+	isEmpty(ctx context.Context, p rows.Place) (bool, error)
+}
+
+// ParseCursor returns the query parameter "after" of a paginated request.
+func ParseCursor(r *http.Request) (string, error) {
+	after := r.URL.Query().Get("after")
+	if len(after) > vault.MaxSegment+1 {
+		return "", grant.Errorf(vault.Invalid, "the query parameter 'after' is invalid: "+
+			"expected the value of the field 'next' from the previous page")
+	}
+	return after, nil
+}
+
+// listQuery selects a page from the items of a folder.
+type listQuery struct {
+	after, prefix string
+	limit         int                    // number of items; 0 for a full page
+	filter        func(name string) bool // nil for all items
+}
+
+func (q listQuery) matches(name string) bool {
+	return name > q.after && strings.HasPrefix(name, q.prefix) && (q.filter == nil || q.filter(name))
+}
+
+func parseListQuery(r *http.Request) (q listQuery, err error) {
+	q.prefix = r.URL.Query().Get("prefix")
+	if len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
+		return q, grant.Errorf(vault.Invalid,
+			"query parameter 'prefix' is invalid: expected the first characters of a file name, without a slash")
+	}
+	q.after, err = ParseCursor(r)
+	return q, err
+}
+
+// answerListing answers a request for a folder with the gate's own listing.
+func answerListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target) error {
+	q, err := parseListQuery(r)
+	if err != nil {
+		return err
+	}
+	l, err := backend.list(r.Context(), at, q)
+	if err != nil {
+		return err
+	}
+	return writeListing(w, l)
+}
+
+// EncodeJSON returns one line of JSON. It accepts invalid UTF-8, which a file's name may have.
+func EncodeJSON(v any) ([]byte, error) {
+	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true))
+	return append(text, '\n'), err
+}
+
+func writeListing(w http.ResponseWriter, l vault.Listing) error {
+	text, err := EncodeJSON(l)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", wire.TypeJSON)
+	_, err = w.Write(text)
+	return err
+}
+
+// ErrorForStatus converts an HTTP error status from a backend into the error for the client.
+func ErrorForStatus(status int) error {
+	reason := vault.ReasonOf(status)
+	if status/100 == 4 {
+		reason = cmp.Or(reason, vault.Invalid)
+	}
+
+	// A 401 is about the gate's own credentials for the backend, so the client must not take it for a bad token.
+	if reason == "" || reason == vault.Unauthorised {
+		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, status)
+	}
+	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
+}
+
+// completion is the caller's part in Backend.add.
+type completion struct {
+	prepare func()                // runs when the whole content has arrived, outside any transaction
+	commit  func(*rows.Txn) error // then runs in a transaction under the holder's lock
+}

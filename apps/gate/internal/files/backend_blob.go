@@ -1,0 +1,399 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file stores customers' files as blobs, in a directory or a bucket. Each file lies in a place, the folder of one
+// strand of a holder's data; a target names a file or folder in a place. A deleted or overwritten version stays in the trash
+// for some days, and still counts against the holder's quota.
+
+// BlobBackend is the Backend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
+// immutable and has a random name (see origin.go), so no customer's file name ever reaches a disk or a bucket.
+type BlobBackend struct {
+	Store    rows.Store
+	Blobs    storage.Blobs
+	Damages  *damage.Tracker
+	Trash    *trash.Bin
+	Now      func() time.Time
+	Limits   accounts.Limits
+	Provider registry.ID
+}
+
+func etagOf(f rows.File) string { return `"` + f.Blob + `"` }
+
+// listedTime returns the time that listings show: the one that the holder gave, or else the time of the upload.
+func listedTime(f rows.File) time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
+
+// givenTime returns the modification time that a request sets for its file, or nil.
+func givenTime(h http.Header) (*int64, error) {
+	text := h.Get(vault.HeaderModified)
+	if text == "" {
+		return nil, nil
+	}
+
+	given, err := time.Parse(time.RFC3339, text)
+	year := given.UTC().Year()
+	if err != nil || year < 1 || year > 9999 {
+		return nil, grant.Errorf(vault.Invalid, "%s is %.40q: expected a time such as 2026-03-01T12:00:00Z",
+			vault.HeaderModified, text)
+	}
+	return new(given.Unix()), nil
+}
+
+func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+	if at.Folder() {
+		return answerListing(w, r, s, at)
+	}
+
+	var f rows.File
+	err := s.Store.View(r.Context(), func(t *rows.Txn) error {
+		if !rows.GetCached(t, rows.PrefixFile+at.Route(), &f) {
+			return rows.ErrNoFile
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	err = s.Serve(w, r, at, f)
+	why, damaged := errors.AsType[damage.Kind](err)
+	switch {
+	case !damaged:
+		return err
+	case !s.Damages.MarkDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
+		return rows.ErrNoFile
+	}
+	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
+		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
+}
+
+// Serve sends a file. If the error is a damage.Kind, it has not written to w.
+func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
+	// Hashing a large file before each read would take too long. So rely on the mark that the scrub, the background check of
+	// all files, leaves on a damaged file.
+	if f.Size > damage.MaxPreverifiedSize {
+		var m damage.Mark
+		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
+			return err
+		}
+		if m.Blob == f.Blob && m.Why == damage.WrongDigest {
+			return m.Why
+		}
+	}
+
+	blob, err := s.Damages.OpenBlob(r.Context(), f)
+	if err != nil {
+		return err
+	}
+	defer blob.Close()
+	content, err := damage.VerifyForRead(f, blob)
+	if err != nil {
+		return err
+	}
+
+	w.Header()["Content-Type"] = []string{f.Type}
+	w.Header()["Etag"] = []string{etagOf(f)}
+	if f.SHA256 != nil {
+		w.Header()[vault.HeaderDigest] = []string{vault.FormatDigest(f.SHA256)}
+	}
+	if f.Given != nil {
+		w.Header()[vault.HeaderModified] = []string{listedTime(f).Format(time.RFC3339)}
+	}
+	http.ServeContent(w, r, "", time.Unix(f.Modified, 0), content)
+	return nil
+}
+
+// list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
+func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
+	after := q.after
+	end := ""
+	maxItems := cmp.Or(q.limit, rows.PageSize)
+
+	// The scan excludes both bounds, and no name contains the byte 0xff. So for the prefix "ab", scan from "aa\xff" to
+	// "ab\xff".
+	if last := len(q.prefix) - 1; last >= 0 {
+		after = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff}))
+		end = q.prefix + "\xff"
+	}
+
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
+		anyMarked := len(rows.Scan[rows.Raw](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
+		for len(l.Items) < maxItems {
+			if strings.HasSuffix(after, "/") {
+				after += "\xff" // skips the contents of that subfolder
+			}
+			batch := rows.ScanBelow[rows.File](t, rows.PrefixFile+at.Route(), after, end, min(64, maxItems-len(l.Items)))
+			if len(batch) == 0 {
+				return nil
+			}
+
+			for _, e := range batch {
+				item := vault.Item{Name: e.Key, Size: e.Value.Size, Modified: listedTime(e.Value),
+					SHA256: hex.EncodeToString(e.Value.SHA256), Stored: time.Unix(e.Value.Modified, 0).UTC()}
+
+				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
+				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
+					item = vault.Item{Name: folder + "/"}
+				} else if m := (damage.Mark{}); anyMarked && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
+					item.Damaged = m.Blob == e.Value.Blob
+				}
+
+				if item.Name != after && q.matches(item.Name) {
+					l.Items = append(l.Items, item)
+				}
+				after = item.Name
+			}
+		}
+		l.Next = l.Items[maxItems-1].Name
+		return nil
+	})
+	return l, err
+}
+
+func (*BlobBackend) hasExactName(context.Context, rows.Target) (bool, error) { return true, nil }
+
+func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error {
+	status := http.StatusNoContent
+	check := func(old *rows.File) error {
+		status = http.StatusNoContent
+		if old == nil {
+			status = http.StatusCreated
+		}
+		return preconditions(r.Header, old)
+	}
+
+	if body == nil {
+		if err := s.delete(r.Context(), at, check); err != nil {
+			return err
+		}
+		w.WriteHeader(status)
+		return nil
+	}
+
+	given, err := givenTime(r.Header)
+	if err != nil {
+		return err
+	}
+	f, err := s.put(r.Context(), at, body, given, check, nil)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Etag", etagOf(f))
+	w.WriteHeader(status)
+	return nil
+}
+
+// preconditions evaluates the conditions of a write by RFC 9110, section 13. old is nil if there is no such file.
+func preconditions(h http.Header, old *rows.File) error {
+	if changedSinceRead(h, old) {
+		return grant.Errorf(vault.Precondition, "the file has changed or is gone: read it again")
+	}
+	if old != nil && listsTag(h, "If-None-Match", "*", etagOf(*old), "W/"+etagOf(*old)) {
+		return grant.Errorf(vault.Precondition, "the file exists")
+	}
+	return nil
+}
+
+// changedSinceRead reports whether If-Match fails or, without that header, If-Unmodified-Since.
+func changedSinceRead(h http.Header, old *rows.File) bool {
+	if h.Get("If-Match") != "" {
+		return old == nil || !listsTag(h, "If-Match", "*", etagOf(*old))
+	}
+	since, err := http.ParseTime(h.Get("If-Unmodified-Since"))
+	return err == nil && old != nil && old.Modified > since.Unix()
+}
+
+// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags.
+func listsTag(h http.Header, name string, tags ...string) bool {
+	for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
+		if slices.Contains(tags, strings.TrimSpace(tag)) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *BlobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
+	isNew := func(old *rows.File) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
+	_, err := s.put(ctx, at, body, nil, isNew, done)
+	return err
+}
+
+// put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a
+// crash leaves nothing behind.
+//
+// given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
+func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload, given *int64, check func(old *rows.File) error,
+	done *completion) (rows.File, error) {
+	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
+	began := s.Now()
+
+	// Before the upload: check it, name its blob, and limit its size to the room in the quota.
+	var cleanupJob string
+	var errOverQuota error
+	err := s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		room, err := s.admit(t, at, f, check)
+		if err != nil {
+			return err
+		}
+		f.Blob = OriginFor(t, s.Provider, at.Holder).NewName()
+		cleanupJob = t.Schedule(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
+		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
+		return body.Limit(room, errOverQuota)
+	})
+	if err != nil {
+		return f, err
+	}
+
+	if err := s.Blobs.Put(ctx, f.Blob, body); err != nil {
+		if body.Result(err) == errOverQuota {
+			s.explainFull(ctx, at, body)
+		}
+		return f, err
+	}
+
+	if done != nil {
+		done.prepare()
+	}
+
+	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
+	f.Size = body.Received()
+	f.Modified = s.Now().Unix()
+	f.SHA256 = body.Sum()
+	err = s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		if s.Now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
+			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
+		}
+		if _, err := s.admit(t, at, f, check); err != nil {
+			return err
+		}
+
+		t.Delete(cleanupJob)
+		s.Trash.Replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
+		if done != nil {
+			return done.commit(t)
+		}
+		return nil
+	})
+
+	// After a refusal no row refers to the blob. After any other error the row may have been committed, so the blob is left
+	// to the cleanup job.
+	if _, refused := errors.AsType[*grant.Error](err); refused {
+		_ = s.Blobs.Delete(ctx, f.Blob)
+	}
+	return f, err
+}
+
+// explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
+// new error says when that space will be free. The upload's real size is unknown, so explainFull asks for the largest size
+// that the quota could allow.
+func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
+		a, q := s.quotaFor(t, at)
+		return q.Admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
+	})
+	if errors.Is(err, vault.Quota) {
+		body.Fail(err)
+	}
+}
+
+// quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
+func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accounts.Quota) {
+	a := t.Account(at.Holder)
+	if old := t.File(at); old != nil {
+		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size}) // subtracts
+	}
+	return a, accounts.QuotaOf(t, s.Limits, at.Holder, s.Now())
+}
+
+// admit checks that f may become the file at a target. It returns the largest size that the quota allows.
+func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
+	if err := t.Writable(at); err != nil {
+		return 0, err
+	}
+	if err := check(t.File(at)); err != nil {
+		return 0, err
+	}
+	if err := t.CheckFolders(at); err != nil {
+		return 0, err
+	}
+
+	a, q := s.quotaFor(t, at)
+
+	// Live files may fill the quota once. Live files and the trash together (Held) may fill it twice.
+	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
+	return room, q.Admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
+}
+
+func (s *BlobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {
+	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		old := t.File(at)
+		if old == nil {
+			return rows.ErrNoFile
+		}
+		if err := t.Writable(at); err != nil {
+			return err
+		}
+		if err := check(old); err != nil {
+			return err
+		}
+
+		s.Trash.Replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
+		return nil
+	})
+}
+
+func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
+	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		// Move the live version to the trash, and then drop all of the file's versions from there.
+		if t.File(at) != nil {
+			s.Trash.Replace(t, at, nil, rows.Usage{})
+		}
+
+		prefix := rows.PrefixTrash + string(at.Holder) + "/"
+		found := false
+		const noLimit = 1 << 30
+		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", noLimit) {
+			if e.Value.Path == at.Path && e.Value.Name == at.Name {
+				t.Delete(prefix + e.Key)
+				s.Trash.DropFile(t, at.Holder, e.Value.File)
+				found = true
+			}
+		}
+
+		var p rows.Place
+		if !found || !t.Get(rows.PrefixPlace+at.Path, &p) {
+			return rows.ErrNoFile
+		}
+		// The removal is journalled, so that a restore repeats it.
+		journal.RecordEntry(t, at.Holder, s.Now(), journal.NewEntry(p, journal.EntryRemove, at.Name))
+		return nil
+	})
+}
+
+// ClearPlace does nothing: the files stay until the place is purged from the trash.
+func (*BlobBackend) ClearPlace(context.Context, string) error { return nil }
+
+func (s *BlobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {
+	return p.Usage.Files == 0, nil
+}

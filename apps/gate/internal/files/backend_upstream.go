@@ -1,0 +1,305 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// UpstreamBackend is the Backend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
+// has the files. The gate's store has only the places (each the folder of one strand of a holder's data), and a revision
+// number for each file that the gate has written.
+//
+// An upstream that has lost its disk looks like one with no files. To tell the two apart, RecordFolder remembers folders
+// that the upstream has, and verify fails if all of them are gone.
+type UpstreamBackend struct{ UpstreamFolders }
+
+// What a caller of RecordFolder expects to find at the upstream.
+const (
+	ExpectFolder   = true
+	expectNoFolder = false
+)
+
+// toUpstream returns the target with the path that its place has at the upstream. The two paths differ only if the provider
+// has mapped the place to an existing folder, such as anna@example.org.
+func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
+	if strings.HasPrefix(at.Path, rows.MappedPrefix) {
+		err = p.Store.View(ctx, func(t *rows.Txn) error {
+			at.Path = t.Folder(at.Path)
+			return nil
+		})
+	}
+	return at, err
+}
+
+// listAll lists a folder. It trusts an empty listing only if the upstream has not lost its disk.
+func (p UpstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstream.Item, error) {
+	remote, err := p.toUpstream(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+
+	items, err := p.Vault.ListAll(ctx, remote.Route())
+	if err != nil {
+		return nil, wrapUpstreamError(err)
+	}
+
+	if len(items) == 0 {
+		return nil, p.verify(ctx)
+	}
+	p.RecordFolder(ctx, at, ExpectFolder)
+	return items, nil
+}
+
+// toUpstreamForWrite is like toUpstream, but first checks that the upstream has not lost its disk.
+func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target) (rows.Target, error) {
+	if err := p.verify(ctx); err != nil {
+		return at, err
+	}
+	return p.toUpstream(ctx, at)
+}
+
+// delete deletes a file. check is the precondition, and may be nil.
+func (p UpstreamBackend) delete(ctx context.Context, at rows.Target, check func(*upstream.File) error) error {
+	remote, err := p.toUpstreamForWrite(ctx, at)
+	if err != nil {
+		return err
+	}
+	if err := p.Vault.Delete(ctx, remote.Path+"/", remote.Name, check); err != nil {
+		return wrapUpstreamError(err)
+	}
+
+	// The folder may be gone now: a server backed by a bucket drops a folder with its last file.
+	p.RecordFolder(context.WithoutCancel(ctx), at, expectNoFolder)
+	dropRevision(context.WithoutCancel(ctx), p.Store, at)
+	return nil
+}
+
+// forward proxies a request to the upstream. The proxy panics with http.ErrAbortHandler if the transfer is interrupted, and
+// forward turns that panic into an error. A part of the response may have been sent by then.
+func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.Target) (err error) {
+	defer func() {
+		if cause := recover(); cause == http.ErrAbortHandler {
+			err = wrapUpstreamError(errors.New("the transfer was interrupted"))
+		} else if cause != nil {
+			panic(cause)
+		}
+	}()
+
+	if at, err = p.toUpstream(r.Context(), at); err != nil {
+		return err
+	}
+
+	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
+	if err := p.Vault.Forward(checked, r, at.Route()); err != nil {
+		return wrapUpstreamError(err)
+	}
+	return checked.err
+}
+
+// checkedAbsence is a ResponseWriter that passes a 404 or 410 on only if verify succeeds. Forward sends no body with these
+// statuses.
+type checkedAbsence struct {
+	http.ResponseWriter
+	verify func() error
+	err    error
+}
+
+func (c *checkedAbsence) WriteHeader(status int) {
+	if status == http.StatusNotFound || status == http.StatusGone {
+		c.err = c.verify()
+	}
+	if c.err == nil {
+		c.ResponseWriter.WriteHeader(status)
+	}
+}
+
+// Read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
+// requests for a listing in the gate's own format.
+func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+	accept := r.Header.Get("Accept")
+	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
+	if !at.Folder() || !acceptsJSON {
+		return p.forward(w, r, at)
+	}
+	return answerListing(w, r, p, at)
+}
+
+func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
+	items, err := p.listAll(ctx, at)
+	if err != nil {
+		return l, err
+	}
+
+	for _, item := range items {
+		if !q.matches(item.Name) {
+			continue
+		}
+		if len(l.Items) == cmp.Or(q.limit, 10*rows.PageSize) {
+			l.Next = l.Items[len(l.Items)-1].Name
+			break
+		}
+
+		// Omit, but count, the names that could not be requested through the gate.
+		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.Name+item.Name, "/")) == nil
+		if !validAtGate || upstream.CheckPath(at.Route()+item.Name) != nil {
+			l.Omitted++
+			continue
+		}
+		l.Items = append(l.Items, vault.Item{Name: item.Name, Size: item.Size, Modified: item.Modified.UTC()})
+	}
+	return l, nil
+}
+
+func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool, error) {
+	at, err := p.toUpstream(ctx, at)
+	if err != nil {
+		return false, err
+	}
+
+	found, err := p.Vault.Has(ctx, at.Path+"/", at.Name)
+	if err == nil && !found {
+		return false, p.verify(ctx)
+	}
+	return found, wrapUpstreamError(err)
+}
+
+func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) (err error) {
+	var f upstream.File
+	var created bool
+	if body == nil {
+		err = p.delete(r.Context(), at, conditions(r.Header))
+	} else {
+		f, created, err = p.put(r.Context(), at, body, conditions(r.Header))
+	}
+	if err != nil {
+		return err
+	}
+
+	// Companies may have subscribed to changes of this file.
+	if err := p.Store.MarkChange(r.Context(), at); err != nil {
+		return err
+	}
+
+	if f.ETag != "" {
+		w.Header().Set("Etag", f.ETag)
+	}
+	if created {
+		w.WriteHeader(http.StatusCreated)
+	} else {
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return nil
+}
+
+// conditions returns a function that checks a write's HTTP preconditions, or nil if it has none. The gate checks them
+// itself, because some upstreams ignore them.
+func conditions(h http.Header) func(*upstream.File) error {
+	if h.Get("If-Match")+h.Get("If-None-Match")+h.Get("If-Unmodified-Since") == "" {
+		return nil
+	}
+
+	h = h.Clone()
+	for i, tags := range h["If-Match"] { // Apache marks an ETag as weak for a second after the write
+		h["If-Match"][i] = strings.ReplaceAll(tags, `W/"`, `"`)
+	}
+
+	return func(old *upstream.File) error {
+		if old == nil {
+			return preconditions(h, nil)
+		}
+		etag := strings.Trim(strings.TrimPrefix(old.ETag, "W/"), `"`)
+		return preconditions(h, &rows.File{Blob: etag, Modified: old.Modified.Unix()})
+	}
+}
+
+// put uploads a file to the upstream, and records its revision.
+func (p UpstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload,
+	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
+	remote, err := p.toUpstreamForWrite(ctx, at)
+	if err != nil {
+		return upstream.File{}, false, err
+	}
+
+	var replaced upstream.File
+	content := upstream.Upload{
+		Body:      deadlineLifter{body},
+		Size:      body.DeclaredSize,
+		Type:      body.MediaType,
+		Check:     check,
+		Replacing: func(old upstream.File) { replaced = old },
+	}
+	f, created, err := p.Vault.Put(ctx, remote.Path+"/", remote.Name, content)
+	if err == nil {
+		p.RecordFolder(ctx, at, ExpectFolder)
+		recordRevision(context.WithoutCancel(ctx), p.Store, at, replaced, f, body.Sum())
+	}
+	return f, created, wrapUpstreamError(err)
+}
+
+// deadlineLifter is an upload that removes the response's write deadline at the end of the body. Some uploads are first
+// buffered on disk, and sent to the upstream only when they are complete. That can take longer than the deadline allows.
+type deadlineLifter struct{ *uploads.Upload }
+
+func (a deadlineLifter) Read(b []byte) (int, error) {
+	n, err := a.Upload.Read(b)
+	if err == io.EOF {
+		a.LiftWriteDeadline()
+	}
+	return n, err
+}
+
+func (p UpstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
+	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
+		return err
+	}
+
+	done.prepare()
+	err := p.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		t.MarkChange(at)
+		return done.commit(t)
+	})
+	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
+		_ = p.delete(context.WithoutCancel(ctx), at, nil)
+	}
+	return err
+}
+
+func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
+	if err := p.delete(ctx, at, nil); err != nil {
+		return err
+	}
+	return p.Store.MarkChange(ctx, at)
+}
+
+func (p UpstreamBackend) ClearPlace(ctx context.Context, path string) error {
+	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
+	if err != nil {
+		return err
+	}
+
+	// Forget the folder first, so that verify does not take its absence for a lost disk.
+	err = p.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
+	if err != nil {
+		return err
+	}
+	return wrapUpstreamError(p.Vault.RemoveAll(ctx, at.Route()))
+}
+
+func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {
+	items, err := p.listAll(ctx, rows.Target{Holder: at.Holder, Path: at.Path})
+	if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot list may still have files there
+		return false, nil
+	}
+	return len(items) == 0, err
+}

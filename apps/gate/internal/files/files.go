@@ -1,0 +1,149 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A holder's files lie in places, one folder for each strand of their data. A route is a place's path, a slash and a file's
+// name. A target is a route that has been split into these parts, with the holder.
+
+// Set has the file operations that are the same for both backends: locating a file, appending one under a grant, and
+// removing one for the provider.
+type Set struct {
+	Store   rows.Store
+	Backend Backend
+	Access  *grants.Checker
+	Now     func() time.Time
+	Limits  AppendLimits
+}
+
+// AppendLimits bound what a company may add under one grant.
+type AppendLimits struct{ Files, Bytes int64 }
+
+// Locate returns the file or folder that a route names in one of the holder's own places.
+func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
+	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
+		for path := range rows.PathsIn(route) {
+			if _, ok := t.PlaceOf(holder, path); ok {
+				at, err = rows.TargetOf(holder, path, route)
+				return err
+			}
+		}
+		return rows.ErrNotYours
+	})
+	return at, err
+}
+
+// Append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
+// same transaction that writes the receipt, under the holder's lock.
+func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
+	body *uploads.Upload) (at rows.Target, receipt string, _ error) {
+	limits := fs.Limits
+	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
+		limits.Files, limits.Bytes)
+	if a.Row.Appended.Files >= limits.Files {
+		return at, "", usedUp
+	}
+	if err := body.Limit(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
+		return at, "", err
+	}
+	body.Watch(fs.Access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
+
+	if name == "" {
+		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
+	}
+	at = rows.Target{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
+	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
+		return at, "", err
+	}
+
+	receipt, err := fs.addWithReceipt(ctx, a, at, body, usedUp)
+	err = body.Result(err)
+
+	// The grantee must not learn how much the holder stores, or the names of the holder's other files.
+	switch reason := grant.ReasonOf(err); {
+	case reason == vault.Quota && err != error(usedUp):
+		err = grant.Errorf(vault.Quota, "the holder's vault is full")
+	case reason == vault.Conflict:
+		err = grant.Errorf(vault.Conflict, "the vault cannot create the folder for these records: a file has the same name, "+
+			"and the holder must rename or delete it")
+	}
+	return at, receipt, err
+}
+
+// addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
+func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload,
+	usedUp error) (receipt string, _ error) {
+	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}
+	var presigned *grant.Receipt
+	var signErr error
+	prepare := func() {
+		content.S256 = body.Digest()
+		presigned, signErr = fs.Access.Presign(a, content)
+	}
+
+	commit := func(t *rows.Txn) error {
+		if err := t.Writable(at); err != nil {
+			return err
+		}
+		if err := fs.Access.Recheck(t, a); err != nil {
+			return err
+		}
+
+		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.Received()})
+		if a.Row.Appended.Files > fs.Limits.Files || a.Row.Appended.Bytes > fs.Limits.Bytes {
+			return usedUp
+		}
+
+		if signErr == nil {
+			t.Presigned = presigned
+			receipt, signErr = fs.Access.Record(t, a, content)
+		}
+		if errors.Is(signErr, jws.ErrExternalSigner) {
+			return grants.ErrCannotSign // a refusal, so that the backend removes the file
+		}
+		return signErr
+	}
+
+	err := fs.Backend.add(ctx, at, body, &completion{prepare, commit})
+	return receipt, err
+}
+
+// Remove permanently removes the file at a route, in any holder's place.
+func (fs *Set) Remove(ctx context.Context, route string) error {
+	var at rows.Target
+	route = strings.TrimPrefix(route, "/")
+
+	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
+		for path := range rows.PathsIn(route) {
+			if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
+				at, err = rows.TargetOf(p.Holder, path, route)
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if at.Folder() { // also true if no place was found
+		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
+			"a slash and a file name", route)
+	}
+
+	if at, err = ResolveUnicodeName(ctx, fs.Backend, at); err != nil {
+		return err
+	}
+	return fs.Backend.remove(ctx, at)
+}

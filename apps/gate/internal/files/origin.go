@@ -1,0 +1,114 @@
+package files
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+)
+
+// Origin says for which customer a gate created a blob (a file's content), or a folder at the storage server behind the
+// gate. The origin is encoded in the object's name. So erasing a customer finds their objects even if the store has lost
+// the rows that refer to them. A name has 26 characters:
+//
+//	12 random, 4 for the provider, 7 for the customer, 3 for the period as a customer
+//
+// A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so
+// two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
+type Origin struct {
+	Provider registry.ID
+	Customer string // a hash of the passport (rows.PassportAlias); empty matches any
+	Period   string // a hash of the passport and the time of joining; empty matches any
+}
+
+const (
+	randomChars   = 12
+	providerChars = 4
+	customerChars = 7
+	periodChars   = 3
+
+	originDomain = "dcann-origin\x00"
+)
+
+var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
+
+// OriginFor returns the origin for a holder's new blobs and folders.
+func OriginFor(t *rows.Txn, provider, holder registry.ID) Origin {
+	return Origin{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
+}
+
+// NewName returns a new random name with this origin. All fields of o must be set.
+func (o Origin) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
+
+// Matches reports whether a name has this origin.
+func (o Origin) Matches(name string) bool {
+	return storage.CheckName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
+}
+
+// extend appends the hash of each field to the random characters in name, and stops at the first empty field.
+func (o Origin) extend(name string) string {
+	parts := []struct {
+		text  string
+		chars int
+	}{{string(o.Provider), providerChars}, {o.Customer, customerChars}, {o.Period, periodChars}}
+
+	for _, part := range parts {
+		if part.text == "" {
+			break
+		}
+		sum := sha256.Sum256([]byte(originDomain + name + string(o.Provider) + part.text))
+		name += nameEncoding.EncodeToString(sum[:5])[:part.chars]
+	}
+	return name
+}
+
+// OriginSet has many origins of one provider.
+type OriginSet struct {
+	provider registry.ID
+	periods  map[string][]string // by customer
+}
+
+// NewOriginSet returns an empty set.
+func NewOriginSet(provider registry.ID) OriginSet {
+	return OriginSet{provider: provider, periods: map[string][]string{}}
+}
+
+// Empty reports whether the set has no origin.
+func (s OriginSet) Empty() bool { return len(s.periods) == 0 }
+
+// Add adds a customer's alias. An empty period matches any.
+func (s OriginSet) Add(customer, period string) {
+	s.periods[customer] = append(s.periods[customer], period)
+}
+
+// Matches reports whether a name has one of the origins. Because of the salt it takes a hash for each customer, so that
+// loop allocates nothing.
+func (s OriginSet) Matches(name string) bool {
+	if !(Origin{Provider: s.provider}).Matches(name) {
+		return false
+	}
+
+	const start = randomChars + providerChars
+	input := []byte(originDomain + name[:start] + string(s.provider))
+	shared := len(input)
+	var encoded [8]byte
+	for customer, periods := range s.periods {
+		input = append(input[:shared], customer...)
+		sum := sha256.Sum256(input)
+		nameEncoding.Encode(encoded[:], sum[:5])
+		if string(encoded[:customerChars]) != name[start:start+customerChars] {
+			continue
+		}
+
+		for _, period := range periods {
+			if (Origin{s.provider, customer, period}).Matches(name) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,180 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/damage"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file finds stored data that the gate's store has forgotten. The store's rows refer to blobs (the contents of files),
+// or to places (customers' folders) at an upstream, a storage server behind the gate. The names of both contain hashes that
+// identify the customer: see Origin.
+
+// Orphan is a blob or folder that no row refers to. It converts to gate.Orphan.
+type Orphan struct {
+	Name string // of the blob, or the path of the folder
+
+	// Traceable is true if a gate of this provider encoded the customer in the name. Erasing that customer then removes the
+	// orphan.
+	Traceable bool
+}
+
+// Orphans finds orphans.
+type Orphans struct {
+	Store    rows.Store
+	Blobs    storage.Blobs // nil with an upstream
+	Upstream UpstreamFolders
+	Provider registry.ID
+}
+
+// List calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
+// cannot list them. Positions are as in storage.ResumableLister.
+func (o *Orphans) List(ctx context.Context, position string, fn func(name, position string) error) error {
+	if lister, ok := o.Blobs.(storage.ResumableLister); ok {
+		return lister.ListFrom(ctx, position, fn)
+	}
+	if lister, ok := o.Blobs.(storage.Lister); ok {
+		return lister.List(ctx, func(name string) error { return fn(name, "") })
+	} else if o.Blobs != nil {
+		return fmt.Errorf("%w: the file store does not support listing", errors.ErrUnsupported)
+	}
+
+	if err := o.Upstream.verify(ctx); err != nil {
+		return err
+	}
+	items, err := o.Upstream.Vault.List(ctx, rows.PlacePrefix)
+	if err != nil {
+		// The gate may have permissions only inside its customers' folders. It then cannot see their parent, or list it.
+		if visible, failure := o.Upstream.Vault.HasFolder(ctx, rows.PlacePrefix); !visible && failure == nil {
+			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+		}
+	}
+
+	for _, item := range items {
+		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
+			if err := fn(rows.PlacePrefix+"/"+name, ""); err != nil {
+				return err
+			}
+		}
+	}
+	return wrapUpstreamError(err)
+}
+
+// eachReference calls fn with the name of every blob or folder that a row refers to.
+func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error {
+	add := func(key string, value []byte) bool {
+		name := path.Base(key) // a job's subject, such as the blob of a running upload
+		if v, ok := damage.DecodeVersion(key, value); ok {
+			name = v.File.Blob
+		} else if rest, ok := strings.CutPrefix(key, rows.PrefixPlace+rows.PlacePrefix+"/"); ok {
+			name, _, _ = strings.Cut(rest, "/")
+		}
+		fn(name)
+		return true
+	}
+
+	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
+	return o.Store.Rows.Snapshot(ctx, func(r storage.Reader) error {
+		var errs []error
+		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixPlace, rows.PrefixTrash} {
+			errs = append(errs, r.Scan(prefix, "", add))
+		}
+		return errors.Join(errs...)
+	})
+}
+
+// referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
+// a 64-bit hash per row. A collision merely hides an orphan.
+func (o *Orphans) referenced(ctx context.Context) (func(name string) bool, error) {
+	var hashes []uint64
+	seed := maphash.MakeSeed()
+	err := o.eachReference(ctx, func(name string) { hashes = append(hashes, maphash.String(seed, name)) })
+
+	slices.Sort(hashes)
+	return func(name string) bool {
+		_, found := slices.BinarySearch(hashes, maphash.String(seed, path.Base(name)))
+		return found
+	}, err
+}
+
+// Find returns the orphans among the names for which include returns true.
+func (o *Orphans) Find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
+	var names []string
+	err := o.List(ctx, "", func(name, _ string) error {
+		if include(path.Base(name)) {
+			names = append(names, name)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return o.Among(ctx, names)
+}
+
+// Among returns the orphans among listed names, sorted. It reads the rows after the listing: a row is written before its
+// blob or folder, so a new upload is never mistaken for an orphan.
+func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+
+	unreferenced := map[string]string{}
+	for _, name := range names {
+		unreferenced[path.Base(name)] = name
+	}
+	if err := o.eachReference(ctx, func(name string) { delete(unreferenced, name) }); err != nil {
+		return nil, err
+	}
+
+	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
+		found = append(found, Orphan{name, Origin{Provider: o.Provider}.Matches(path.Base(name))})
+	}
+	return found, nil
+}
+
+// Of returns the orphans of a passport, or all orphans if passport is empty.
+func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+	if passport != "" {
+		return o.Find(ctx, Origin{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
+	}
+
+	// Filter during the listing, to save memory. Find checks the remaining names against the rows again.
+	referenced, err := o.referenced(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return o.Find(ctx, func(name string) bool { return !referenced(name) })
+}
+
+// SmallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.
+const SmallStore = 2 * rows.PageSize
+
+// IsSmall reports whether the store and the file storage are both below SmallStore.
+func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
+	count := 0
+	next := func() error {
+		count++
+		if count == SmallStore {
+			return rows.ErrStopIteration
+		}
+		return nil
+	}
+
+	err := rows.Each(ctx, o.Store, "", func(string, rows.Raw) error { return next() })
+	if lister, ok := o.Blobs.(storage.Lister); ok && err == nil {
+		count = 0
+		err = lister.List(ctx, func(string) error { return next() })
+	}
+	return err == nil, rows.IgnoreStop(err)
+}

@@ -1,0 +1,82 @@
+package files
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file numbers the versions of a file that the gate writes to an upstream, an existing storage server behind the gate
+// (apps/FORMAT.md, "Files"). A revision is a random series name and a number. Within one series, a higher number tells
+// the holder's wallet that this version supersedes the one that it has.
+//
+// Others can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is
+// unchanged since the gate's last write. A missing or stale revision only makes the wallet keep an old version needlessly,
+// so no failure here fails a request.
+
+// revisionRow describes the gate's last write of a file at an upstream.
+type revisionRow struct {
+	Revision  vault.Revision
+	Validator string // see validatorOf
+}
+
+func revisionKey(at rows.Target) string {
+	return rows.PrefixRevision + at.Path + " " + rows.Alias(at.Path, at.Name)
+}
+
+// validatorOf returns a hash that identifies the state of an upstream's file, and so changes when anybody writes the file.
+// It is empty if the upstream gives neither an ETag nor a modification time.
+//
+// The hash also covers the store's id and its record of lost writes. After a restore or a rollback, the lost writes may
+// already have used a series' next numbers, so every file must begin a new series.
+func validatorOf(t *rows.Txn, f upstream.File) string {
+	if f.ETag == "" && f.Modified.IsZero() {
+		return ""
+	}
+
+	var storeRow rows.Gate
+	var lostWrites rows.Raw
+	t.Get(rows.KeyGate, &storeRow)
+	t.Get(rows.KeyRollbacks, &lostWrites)
+	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
+	return rows.Alias(storeRow.StoreID(), string(lostWrites), tag,
+		strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
+}
+
+// recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
+// begins a new one.
+func recordRevision(ctx context.Context, s rows.Store, at rows.Target, replaced, written upstream.File, sum []byte) {
+	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		// Leave no row behind if the file's folder (its place) was deleted meanwhile, or its holder is being erased.
+		if _, live := t.PlaceOf(at.Holder, at.Path); !live || t.Account(at.Holder).Erasing {
+			return nil
+		}
+
+		next := vault.Revision{Series: rows.RandomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
+		var last revisionRow
+		if t.Get(revisionKey(at), &last) && last.Validator != "" && last.Validator == validatorOf(t, replaced) {
+			next.Series = last.Revision.Series
+			next.Number = last.Revision.Number + 1
+		}
+		t.Put(revisionKey(at), revisionRow{next, validatorOf(t, written)})
+		return nil
+	})
+}
+
+func dropRevision(ctx context.Context, s rows.Store, at rows.Target) {
+	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error { t.Delete(revisionKey(at)); return nil })
+}
+
+// ShowRevision sets the revision header of a response, if the file has a revision.
+func ShowRevision(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
+	var last revisionRow
+	if found, _ := s.Read(ctx, revisionKey(at), &last); found {
+		h.Set(vault.HeaderRevision, last.Revision.String())
+	}
+}

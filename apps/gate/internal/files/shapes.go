@@ -1,0 +1,119 @@
+package files
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a
+// strand's folder (a place), each shape has a subfolder. Its files are named by month and source, as in
+// purchase/2026-03.shop.ndjson, or are purchase/current.ndjson. So the gate filters by name, and never reads content.
+// Permission.Shows reports whether a permission covers a name.
+
+// ReadFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
+// to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
+func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target, p grant.Permission) error {
+	ctx := r.Context()
+	if !at.Folder() {
+		if !p.Shows(at.Name) {
+			return rows.ErrNoFile
+		}
+		// A storage server that ignores case could otherwise serve a file that p does not cover.
+		exact, err := backend.hasExactName(ctx, at)
+		if err != nil {
+			return err
+		}
+		if !exact {
+			return rows.ErrNoFile
+		}
+		return backend.Read(w, r, at)
+	}
+
+	q, err := parseListQuery(r)
+	if err != nil {
+		return err
+	}
+
+	var l vault.Listing
+	if at.Name == "" {
+		l, err = listShapes(ctx, backend, at, p, q)
+	} else {
+		l, err = listShapeFolder(ctx, backend, at, p, q)
+	}
+	if err != nil {
+		return err
+	}
+	return writeListing(w, l)
+}
+
+// listShapeFolder lists the files in a shape's folder that p covers.
+func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
+	q listQuery) (vault.Listing, error) {
+	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.Name, "/")) {
+		return vault.Listing{}, nil
+	}
+	if exact, err := backend.hasExactName(ctx, at); err != nil || !exact {
+		return vault.Listing{}, err
+	}
+
+	// Begin at the first month that p covers. That keeps current.ndjson, which sorts after all months.
+	q.after = max(q.after, p.Since)
+	q.filter = func(name string) bool { return p.Shows(at.Name + name) }
+	l, err := backend.list(ctx, at, q)
+	l.Omitted = 0 // the count would reveal files that p does not cover
+	return l, err
+}
+
+// listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
+// listing would reveal that there are records from earlier months.
+func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
+	q listQuery) (l vault.Listing, _ error) {
+	for _, shape := range p.Shapes {
+		at.Name = shape + "/"
+		if !q.matches(at.Name) {
+			continue
+		}
+
+		first, err := listShapeFolder(ctx, backend, at, p, listQuery{limit: 1})
+		if err != nil {
+			return l, err
+		}
+		if len(first.Items) > 0 {
+			l.Items = append(l.Items, vault.Item{Name: at.Name})
+		}
+	}
+
+	slices.SortFunc(l.Items, func(a, b vault.Item) int { return strings.Compare(a.Name, b.Name) })
+	return l, nil
+}
+
+// RecordsName returns a new file name for appended records, from the shape and month in the request's query. It returns ""
+// if neither the query nor the permission has a shape.
+func RecordsName(query url.Values, p grant.Permission) (string, error) {
+	shape := query.Get("shape")
+	month := query.Get("month")
+	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"
+
+	switch {
+	case len(p.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):
+		return "", nil
+	case !registry.ValidLabel(shape) || !grant.ValidMonth(month):
+		return "", grant.Errorf(vault.Invalid, "the query parameter 'shape' (%.40q) or 'month' (%.16q) is missing or invalid: "+
+			"expected a query such as ?shape=purchase&month=2026-03",
+			shape, month)
+	case len(p.Shapes) > 0 && !slices.Contains(p.Shapes, shape):
+		return "", grant.Errorf(grant.OutsideGrant, "the grant is for the shapes %v, and not for %s", p.Shapes, shape)
+	case !p.Shows(name):
+		return "", grant.Errorf(grant.OutsideGrant, "the grant covers records from the month %s on, and %s is earlier",
+			p.Since, month)
+	}
+	return name, nil
+}

@@ -1,0 +1,127 @@
+package files
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file finds files regardless of the Unicode normalisation of their names. A letter such as "é" has two encodings:
+// keyboards produce NFC (one code point), and macOS file names are NFD ("e" and an accent). Files are stored under the name
+// that the client sent, so a lookup tries both forms.
+
+// ResolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a
+// folder that has both forms can serve both.
+//
+// If there is no such file, the result is the name for creating it. Folders that exist keep their stored form. The other
+// segments stay as the client sent them, except that a segment which mixes both forms becomes NFC.
+func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.Target) (rows.Target, error) {
+	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) { // only one form, as for ASCII
+		return at, nil
+	}
+	if found, err := backend.has(ctx, at); found || err != nil {
+		return at, err
+	}
+
+	name, _, err := resolveBelow(ctx, backend, rows.Target{Holder: at.Holder, Path: at.Path, Name: ""}, at.Name)
+	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
+		at.Name = name
+	}
+	return at, err
+}
+
+// resolveBelow resolves the path rest inside an existing folder, one segment at a time. It returns the full name, and
+// whether that file or folder exists.
+func resolveBelow(ctx context.Context, backend Backend, folder rows.Target, rest string) (name string, found bool, _ error) {
+	if rest == "" {
+		return folder.Name, true, nil
+	}
+
+	first := strings.SplitAfterN(rest, "/", 2)[0]
+	forms := []string{first, norm.NFC.String(first), norm.NFD.String(first)}
+	for i, form := range forms {
+		at := rows.Target{Holder: folder.Holder, Path: folder.Path, Name: folder.Name + form}
+		alreadyTried := slices.Index(forms, form) < i
+		if alreadyTried || vault.CheckName(strings.TrimSuffix(at.Name, "/")) != nil {
+			continue
+		}
+
+		exists, err := backend.has(ctx, at)
+		if err != nil {
+			return "", false, err
+		}
+		if !exists {
+			continue
+		}
+
+		below, found, err := resolveBelow(ctx, backend, at, rest[len(first):])
+		if found || err != nil {
+			return below, found, err
+		}
+		if name == "" { // the first existing folder is the fallback for a new file
+			name = below
+		}
+	}
+
+	if name == "" {
+		name = folder.Name + normalizeMixed(rest)
+	}
+	return name, false, nil
+}
+
+// normalizeMixed converts each segment that is not in NFD to NFC. No segment then mixes the forms, so resolveBelow finds it
+// under any form.
+func normalizeMixed(name string) string {
+	parts := strings.Split(name, "/")
+	for i, part := range parts {
+		if !norm.NFD.IsNormalString(part) {
+			parts[i] = norm.NFC.String(part)
+		}
+	}
+	return strings.Join(parts, "/")
+}
+
+// has implements Backend.
+func (s *BlobBackend) has(ctx context.Context, at rows.Target) (found bool, _ error) {
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
+		if at.Folder() {
+			found = len(rows.Scan[rows.Raw](t, rows.PrefixFile+at.Route(), "", 1)) > 0
+		} else {
+			_, found = t.Bytes(rows.PrefixFile + at.Route())
+		}
+		return nil
+	})
+	return found, err
+}
+
+// has implements Backend.
+func (p UpstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
+	if at.Folder() {
+		items, err := p.listAll(ctx, at)
+		return len(items) > 0, err
+	}
+
+	r, err := http.NewRequestWithContext(ctx, http.MethodHead, "/", nil)
+	if err != nil {
+		return false, err
+	}
+	w := &statusOnly{header: http.Header{}}
+	err = p.forward(w, r, at)
+	return w.status/100 == 2, err
+}
+
+// statusOnly is an http.ResponseWriter that keeps only the status.
+type statusOnly struct {
+	header http.Header
+	status int
+}
+
+func (s *statusOnly) Header() http.Header         { return s.header }
+func (s *statusOnly) WriteHeader(status int)      { s.status = status }
+func (s *statusOnly) Write(b []byte) (int, error) { return len(b), nil }

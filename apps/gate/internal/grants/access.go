@@ -1,0 +1,272 @@
+package grants
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file checks requests against grants. In a grant, a holder allows a company (the grantee) to use some strands of their
+// data. Each strand is stored in a folder, called a place, which the grant names by its path. A grant is valid only while
+// the registries prove the records of holder, grantee and provider.
+
+// Checker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
+// with a receipt.
+type Checker struct {
+	Store    rows.Store
+	Guard    *rollback.Guard
+	Parties  *parties.Resolver
+	Provider *parties.Provider
+	Receipts *Receipts
+	Now      func() time.Time
+	Outage   time.Duration // gate.Config.Outage
+	ReadOnly rows.ReadOnly
+
+	reads singleflight.Group // by grant: the read whose receipt is being signed
+}
+
+// Access is a request that has passed grant.Check, with the row and the facts that the check used.
+type Access struct {
+	Name  grant.Name
+	Row   rows.Grant
+	Facts grant.Facts
+}
+
+// Authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty
+// action checks only that the grant is valid. key is the key with which the client got its token.
+func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
+	choose func(paths []string) string) (*Access, error) {
+	a := new(Access)
+	f := &a.Facts
+	content := &a.Row.Content
+	var holder rows.Account
+
+	gather := func(t *rows.Txn) error {
+		*a = Access{Name: name, Facts: grant.Facts{Now: ac.Now(), Action: action, TokenKey: key}}
+		if !rows.GetCached(t, rows.PrefixGrant+string(name), &a.Row) {
+			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
+		}
+
+		f.Deposit = ac.Guard.EffectiveDeposit(name, &a.Row)
+		f.Path = choose(content.Paths)
+		if err := grant.CheckScope(content, f); err != nil {
+			return err
+		}
+
+		rows.GetCached(t, rows.PrefixAccount+string(content.Iss), &holder)
+
+		// Collect the strands that the holder has disclosed to this vault. grant.Check requires the holder's record to list
+		// one of them.
+		switch p := (rows.Place{}); {
+		case holder.Blocked: // no strands, so the check fails
+		case content.LinksAlone(): // the grant names no path, so a strand of any place will do
+			p = t.AllPlaces(content.Iss)
+			f.Strands = p.GrantStrands()
+		case rows.GetCached(t, rows.PrefixPlace+f.Path, &p) && p.BelongsTo(content.Iss):
+			f.Strands = p.GrantStrands()
+		}
+
+		rows.GetCached(t, a.accessesKey(), &f.Accesses)
+		return nil
+	}
+	if err := ac.Guard.ReadVerified(ctx, func() error { return ac.Store.View(ctx, gather) }); err != nil {
+		return nil, err
+	}
+
+	// While a registry is unreachable, a read may rely on an older proof of a record. An append always needs a recent proof.
+	maxAge := ac.Outage
+	if action == grant.Append {
+		maxAge = parties.MaxProofAge
+	}
+
+	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
+	f.Provider = provider.WithMaxAge(maxAge, f.Now)
+	f.Holder = ac.Parties.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
+	if !content.Open() {
+		f.Grantee = ac.Parties.Get(ctx, content.Grantee.ID).WithMaxAge(maxAge, f.Now)
+	}
+
+	return a, grant.Check(content, f)
+}
+
+// accessesKey returns the key of the row that counts the accesses to this strand under this grant.
+func (a *Access) accessesKey() string {
+	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
+}
+
+// PathContaining returns a choose function for Authorize that picks the path in which route lies.
+func PathContaining(route string) func([]string) string {
+	return func(paths []string) string {
+		for _, path := range paths {
+			if rest, ok := strings.CutPrefix(route, path); ok && strings.HasPrefix(rest, "/") {
+				return path
+			}
+		}
+		return ""
+	}
+}
+
+// ErrNoToken is the answer to a request that has no token, and that no open grant allows.
+var ErrNoToken = grant.Errorf(vault.Unauthorised,
+	"expected the header Authorization: Bearer, with a token from %s", vault.PathToken)
+
+// maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
+const maxOpenGrants = 8
+
+// AuthorizeOpen finds an open grant that allows reading the route without a token.
+func (ac *Checker) AuthorizeOpen(ctx context.Context, route string) (*Access, error) {
+	var open []rows.KeyValue[rows.Raw]
+	err := ac.Store.View(ctx, func(t *rows.Txn) error {
+		for path := range rows.PathsIn(route) {
+			if len(open) == 0 && registry.ValidPath(path) {
+				open = rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	refusal := error(ErrNoToken)
+	for _, e := range open {
+		const noTokenKey = ""
+		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, PathContaining(route))
+		if err == nil {
+			return a, nil
+		}
+		refusal = err
+	}
+	return nil, refusal
+}
+
+// Recheck repeats the check inside a transaction, since other requests may have changed the rows. If the caller has locked the
+// holder's passport, no revocation or other access can come between this check and the receipt.
+func (ac *Checker) Recheck(t *rows.Txn, a *Access) error {
+	a.Row = rows.Grant{}
+	a.Facts.Accesses = grant.Accesses{}
+	rows.GetCached(t, rows.PrefixGrant+string(a.Name), &a.Row)
+	t.Get(a.accessesKey(), &a.Facts.Accesses)
+
+	a.Facts.Now = ac.Now()
+	a.Facts.Deposit = ac.Guard.EffectiveDeposit(a.Name, &a.Row)
+	return grant.Check(&a.Row.Content, &a.Facts)
+}
+
+// Presign signs the receipt of an access before its transaction, for rows.Txn.Presigned.
+func (ac *Checker) Presign(a *Access, c grant.ReceiptContent) (*grant.Receipt, error) {
+	return ac.Receipts.presign(a.Name, &a.Row, c)
+}
+
+// Record counts a new access, and returns its receipt.
+func (ac *Checker) Record(t *rows.Txn, a *Access, c grant.ReceiptContent) (string, error) {
+	accesses := a.Facts.Accesses.Add(a.Facts.Action, a.Row.Content.Frequency, a.Facts.Now)
+	t.Put(a.accessesKey(), accesses)
+	c.Path = a.Facts.Path
+	return ac.Receipts.add(t, a.Name, &a.Row, c)
+}
+
+// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does
+// nothing while such an access is under way (Accesses.Reading).
+//
+// Of the parallel reads under one grant, one at a time signs. The others then find its receipt, or sign the next one in the
+// chain if they read another strand.
+func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
+	for !a.Facts.Accesses.Reading(ac.Now()) {
+		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
+			return err
+		}
+
+		signer := false
+		_, err, _ := ac.reads.Do(string(a.Name), func() (any, error) {
+			signer = true
+			return nil, ac.signRead(ctx, a)
+		})
+		if signer || errors.Is(err, jws.ErrExternalSigner) {
+			return err
+		}
+
+		if err := ac.refresh(ctx, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refresh repeats the check with the rows as they are now.
+func (ac *Checker) refresh(ctx context.Context, a *Access) error {
+	return ac.Guard.ReadVerified(ctx, func() error {
+		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.Recheck(t, a) })
+	})
+}
+
+// storeReceiptTimeout limits the commit of a receipt whose reader may have gone.
+const storeReceiptTimeout = 30 * time.Second
+
+// signRead signs and stores the receipt of a read, unless another read has just done so. It signs before it takes the
+// holder's lock, so that the lock is held briefly.
+func (ac *Checker) signRead(ctx context.Context, a *Access) error {
+	if err := ac.refresh(ctx, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
+		return err
+	}
+
+	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.Facts.Path}
+	signed, err := ac.Presign(a, receipt)
+	if err != nil {
+		return err
+	}
+
+	// Other reads may wait for this receipt, so it is stored even if its own reader has gone.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeReceiptTimeout)
+	defer cancel()
+	return ac.Store.Update(ctx, a.Row.Content.Iss, func(t *rows.Txn) error {
+		if err := ac.Recheck(t, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
+			return err
+		}
+		t.Presigned = signed
+		_, err := ac.Record(t, a, receipt)
+		return err
+	})
+}
+
+// TransferChecks returns two checks for a running transfer: a cheap one for whether the grant has ended, and the full one.
+// Both read the store, so they see changes made by other gates.
+func (ac *Checker) TransferChecks(ctx context.Context, a *Access) (ended, allowed func() error) {
+	content := a.Row.Content
+	path := a.Facts.Path
+	key := a.Facts.TokenKey
+
+	ended = func() error {
+		var row rows.Grant
+		return ac.Guard.ReadVerified(ctx, func() error {
+			err := ac.Store.View(ctx, func(t *rows.Txn) error {
+				rows.GetCached(t, rows.PrefixGrant+string(a.Name), &row)
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+
+			facts := grant.Facts{Now: ac.Now(), Deposit: ac.Guard.EffectiveDeposit(a.Name, &row), Path: path}
+			return grant.CheckScope(&content, &facts)
+		})
+	}
+
+	allowed = func() error {
+		const noAction = "" // checks only that the grant is still valid
+		_, err := ac.Authorize(ctx, a.Name, key, noAction, func([]string) string { return path })
+		return err
+	}
+	return ended, allowed
+}

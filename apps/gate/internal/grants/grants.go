@@ -1,0 +1,304 @@
+package grants
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A grant is a holder's signed permission for a company, the grantee, or for anyone (an open grant). It covers strands of
+// the holder's data, and names each by the path of its place, the strand's folder in this vault. A grant for "links alone"
+// shows only links, and names no place. The gate signs a receipt for each event of a grant.
+
+// Set manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
+// (revoke.go).
+type Set struct {
+	Store     rows.Store
+	Exclusive bool // no other gate can have the store open
+	Guard     *rollback.Guard
+	Parties   *parties.Resolver
+	Provider  *parties.Provider
+	Receipts  *Receipts
+	Now       func() time.Time
+	Log       *slog.Logger
+	Limits    Limits
+}
+
+// Limits bound the grants of one passport.
+type Limits struct {
+	Grants   int64 // live ones
+	Deposits int64 // per day
+}
+
+// Deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
+func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
+	g *grant.Grant) (receipt string, known bool, err error) {
+	switch {
+	case g.Iss != holder.ID:
+		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s",
+			g.Iss, holder.ID)
+	case g.Aud != gs.Provider.ID:
+		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
+			g.Aud, gs.Provider.ID)
+	}
+
+	var row rows.Grant
+	known, err = gs.Store.Read(ctx, rows.PrefixGrant+string(g.Name), &row)
+	if err != nil {
+		return "", false, err
+	}
+
+	var grantee *parties.Resolved
+	var presigned *grant.Receipt
+	if !known {
+		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, g)
+		if err != nil {
+			return "", false, err
+		}
+		presigned, err = gs.Receipts.presign(g.Name, &row, grant.ReceiptContent{Event: grant.EventGranted})
+		if err != nil {
+			return "", false, err
+		}
+	}
+
+	err = gs.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
+		t.Presigned = presigned
+		known = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
+		if known {
+			receipt, err = gs.confirm(t, g, row)
+		} else {
+			receipt, err = gs.add(t, g, row.Deposit, holder, grantee)
+		}
+		return err
+	})
+	return receipt, known, err
+}
+
+// checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
+func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
+	g *grant.Grant) (d grant.Deposit, grantee *parties.Resolved, _ error) {
+	now := gs.Now()
+	key, err := g.Verify(holder.Record)
+	switch {
+	case err != nil:
+		return d, nil, err
+	case key.Retired != nil:
+		return d, nil, grant.Errorf(grant.KeyGone, "the passport has retired its key %s: sign with another", key.ID)
+	case g.Iat > now.Add(grant.ClockSkew).Unix():
+		return d, nil, grant.Errorf(vault.Invalid, "the grant's issue time (iat) is in the future: check your clock; "+
+			"the time here is %s",
+			now.UTC().Format(time.RFC3339))
+	}
+
+	if err := gs.checkPredecessor(ctx, g); err != nil {
+		return d, nil, err
+	}
+
+	all, err := gs.grantedPlaces(ctx, holder, g)
+	if err != nil {
+		return d, nil, err
+	}
+
+	provider, _ := gs.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
+	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
+		Provider: provider.WithMaxAge(parties.MaxProofAge, now)}
+
+	// check runs grant.Check for each place, with the grantee's record from resolve.
+	check := func(resolve func(context.Context, registry.ID) *parties.Resolved) error {
+		if !g.Open() {
+			grantee = resolve(ctx, g.Grantee.ID)
+			f.Grantee = grantee.WithMaxAge(parties.MaxProofAge, now)
+		}
+		for _, p := range all {
+			f.Path = p.Path
+			f.Strands = p.GrantStrands()
+			if err := grant.Check(&g.Content, &f); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	err = check(gs.Parties.Get)
+	if err != nil && gs.Parties.MayLookUp(from) { // the wallet may have seen a newer record of the grantee
+		err = check(gs.Parties.GetFresh)
+	}
+	return f.Deposit, grantee, err
+}
+
+// checkPredecessor refuses a late successor of one of the holder's grants at this vault.
+func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
+	if g.Replaces == "" {
+		return nil
+	}
+
+	var old rows.Grant
+	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(g.Replaces), &old); err != nil || old.Content.Iss != g.Iss {
+		return err
+	}
+	return checkInTime(&g.Content, &old.Content)
+}
+
+// grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
+func (gs *Set) grantedPlaces(ctx context.Context, holder *parties.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
+	err := gs.Store.View(ctx, func(t *rows.Txn) error {
+		if g.LinksAlone() {
+			all = []rows.Place{t.AllPlaces(holder.ID)}
+			if all[0].InRecord(holder.Record) == nil {
+				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
+			}
+		}
+
+		for _, path := range g.Paths {
+			p, ok := t.PlaceOf(holder.ID, path)
+			if !ok || p.InRecord(holder.Record) == nil {
+				return grant.Errorf(grant.NotYours,
+					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
+			}
+			all = append(all, p)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// add stores a validated grant if the holder's quota allows it, and returns its first receipt.
+func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *parties.Resolved) (string, error) {
+	name := string(g.Name)
+	a := t.Account(holder.ID)
+	l := gs.Limits
+	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
+		a.Day = today
+		a.Deposits = 0
+	}
+	a.Grants++
+	a.Deposits++
+
+	switch {
+	case a.Blocked:
+		return "", rows.ErrBlocked
+	case g.LinksAlone() && len(t.PlacesOf(holder.ID)) == 0: // the holder was erased since checkDeposit
+		return "", rows.ErrNotYours
+	case t.Get(rows.PrefixGrantTexts+name, new(rows.Raw)):
+		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
+		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
+			"and cannot tell whether it was revoked: issue a new grant")
+	case a.Grants > l.Grants && !gs.replacesLive(t, g, a):
+		return "", grant.Errorf(vault.Quota, "a passport may have at most %d live grants here: revoke some", l.Grants)
+	case a.Deposits > l.Deposits:
+		return "", grant.Errorf(vault.Quota, "a passport may deposit at most %d grants a day here: try again tomorrow", l.Deposits)
+	}
+
+	// Update the places, and add the grant to the indexes.
+	for _, path := range g.Paths {
+		p, ok := t.PlaceOf(holder.ID, path)
+		if !ok {
+			return "", rows.ErrNotYours
+		}
+
+		// A place that was never used is removed automatically.
+		if !p.Used {
+			p.Used = true
+			t.Put(rows.PrefixPlace+path, p)
+		}
+
+		if !g.Open() {
+			continue
+		}
+		if len(rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
+			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants (that let anyone read): "+
+				"revoke one", maxOpenGrants)
+		}
+		t.Put(rows.PrefixOpenGrant+path+" "+name, true)
+	}
+	if g.Allows(grant.Subscribe) {
+		t.Subscribe(g.Name, &g.Content)
+	}
+
+	// Store the keys of both parties, so that they can revoke during an outage of the registry.
+	holder.CopyKeysTo(&a)
+	t.PutAccount(holder.ID, a)
+	if grantee != nil {
+		t.Lock(grantee.ID)
+		granteeAccount := t.Account(grantee.ID)
+		grantee.CopyKeysTo(&granteeAccount)
+		t.PutAccount(grantee.ID, granteeAccount)
+	}
+
+	t.Put(rows.PrefixHolderGrant+string(holder.ID)+"/"+name, true)
+	t.Schedule(time.Unix(g.Exp, 0), rows.JobExpire, name)
+	receipt, err := gs.Receipts.add(t, g.Name, &rows.Grant{Content: g.Content, Deposit: d},
+		grant.ReceiptContent{Event: grant.EventGranted})
+	t.Put(rows.PrefixGrantTexts+name, rows.GrantTexts{Grant: g.Text(), Granted: receipt})
+	return receipt, err
+}
+
+// replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full, up
+// to twice the quota, because the old grant can be ended only after the new one is stored.
+func (gs *Set) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
+	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
+		return false
+	}
+
+	var old rows.Grant
+	if !t.Get(rows.PrefixGrant+string(g.Replaces), &old) {
+		return false
+	}
+	return old.IsLive() && g.Succeeds(g.Replaces, &old.Content) == nil
+}
+
+// confirm answers a repeated deposit with the first receipt.
+//
+// It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup,
+// or after a rollback (a loss of commits). By depositing the grant again, the holder shows that it still stands.
+func (gs *Set) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
+	if row.Deposit.Stopped == grant.Paused { // a restore records the pause in the row
+		row.Deposit.Stopped = ""
+		t.Put(rows.PrefixGrant+string(g.Name), row)
+	}
+	if gs.Guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
+		if err := gs.Receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
+			return "", err
+		}
+	}
+
+	var signed rows.GrantTexts
+	t.Get(rows.PrefixGrantTexts+string(g.Name), &signed)
+	f := grant.Facts{Now: gs.Now(), Deposit: gs.Guard.EffectiveDeposit(g.Name, &row)}
+	if !g.LinksAlone() {
+		f.Path = g.Paths[0]
+	}
+	return signed.Granted, grant.CheckScope(&g.Content, &f)
+}
+
+// List returns a page of a holder's grants, and the cursor of the next one.
+func (gs *Set) List(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
+	const maxItems = 500
+	for _, e := range rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
+		var row rows.Grant
+		var signed rows.GrantTexts
+		t.Get(rows.PrefixGrant+e.Key, &row)
+		t.Get(rows.PrefixGrantTexts+e.Key, &signed)
+
+		d := gs.Guard.EffectiveDeposit(grant.Name(e.Key), &row)
+		if row.IsLive() && gs.Now().Unix() >= row.Content.Exp {
+			d.Stopped = grant.Expired
+		}
+
+		all = append(all, vault.Held{Name: grant.Name(e.Key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
+			Provider: d.Provider, Successor: d.Successor, Receipt: signed.Ended})
+		if len(all) == maxItems {
+			next = e.Key
+		}
+	}
+	return all, next
+}

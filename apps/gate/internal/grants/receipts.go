@@ -1,0 +1,182 @@
+package grants
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Receipts signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
+// revocation. The receipts of one grant form a hash chain with consecutive numbers.
+//
+// Each receipt goes into the lists of both parties: the holder who gave the grant, and the grantee, the company that got it.
+// In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
+type Receipts struct {
+	Store    rows.Store
+	Provider *parties.Provider
+	Now      func() time.Time
+	Guard    *rollback.Guard
+}
+
+// add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
+// grant's row. The caller holds the holder's lock, and add takes the grantee's.
+func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
+	if err := rl.addRestoredReceipt(t, name, row); err != nil {
+		return "", err
+	}
+
+	now := rl.Now()
+	// The caller may have signed a receipt before it took the lock. Use that one if it is still the next in the chain.
+	receipt := t.Presigned
+	c = rl.next(name, row, c, now)
+	if !canStandFor(receipt, c) {
+		var err error
+		if receipt, err = c.Sign(rl.Provider.Signer()); err != nil {
+			return "", err
+		}
+	}
+
+	text := receipt.Text()
+	row.Seq++
+	row.Prev = receipt.Name
+	t.Put(rows.PrefixGrant+string(name), row)
+
+	if row.Content.Iss != "" { // otherwise the holder was erased
+		listReceipt(t, row.Content.Iss, text, now)
+	}
+	if !row.Content.Open() { // an open grant is for everybody, so it has no grantee
+		t.Lock(row.Content.Grantee.ID)
+		listReceipt(t, row.Content.Grantee.ID, text, now)
+
+		// A company gets no notice of its own actions.
+		byGrantee := t.Actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
+		if !byGrantee {
+			t.Notify(row.Content.Grantee.ID)
+		}
+	}
+	return text, nil
+}
+
+// presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their
+// transaction, because a slow hardware module would otherwise hold up the writes of all customers.
+func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
+	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
+}
+
+// maxPresignedAge is how much older than its transaction a receipt may be, in seconds.
+const maxPresignedAge = 10
+
+// canStandFor reports whether a presigned receipt, which may be nil, differs from c only by the time that signing took.
+func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
+	if presigned == nil {
+		return false
+	}
+
+	age := c.Iat - presigned.Iat
+	c.Iat = presigned.Iat
+	return age >= 0 && age <= maxPresignedAge && presigned.ReceiptContent == c
+}
+
+// ErrCannotSign is the answer while the provider's hardware module is down.
+var ErrCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
+	RetryAfter: 5 * time.Second}
+
+// addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
+func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
+	restored := rl.Guard.LastRestore()
+	if row.Restored >= restored {
+		return nil
+	}
+
+	row.Restored = restored
+	if row.Seq == 0 { // a new grant, which the restore has not affected
+		return nil
+	}
+
+	// Holder and grantee may have receipts that the store has lost, so the next numbers may be taken. Continue at the time
+	// of the restore in milliseconds, which is far beyond any number used before.
+	row.Seq = max(row.Seq, uint64(restored)*1000)
+	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
+	return err
+}
+
+// next fills in the fields that make c the next receipt of a grant.
+func (rl *Receipts) next(name grant.Name, row *rows.Grant, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
+	c.V = 1
+	c.Iss = rl.Provider.ID
+	c.Grant = name
+	c.Seq = row.Seq
+	c.Prev = row.Prev
+	c.Iat = now.Unix()
+	return c
+}
+
+// listReceipt appends a receipt to a party's list. The caller holds that party's lock.
+func listReceipt(t *rows.Txn, id registry.ID, receipt string, now time.Time) {
+	list := rows.PrefixReceipt + string(id)
+	t.Put(list+"/"+t.NextCursor(list, now), receipt)
+}
+
+// ReceiptQuery selects a page of a party's receipts.
+type ReceiptQuery struct {
+	After     string // when listing forwards: the cursor to start after
+	Backwards bool   // list newest first
+	Before    int64  // when listing backwards: the time to start before, in microseconds
+	Limit     int
+}
+
+// List returns a page of a party's receipts. The keys are their cursors.
+func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) (batch []rows.KeyValue[string], _ error) {
+	err := rl.Store.View(ctx, func(t *rows.Txn) error {
+		if q.Backwards {
+			batch = ReceiptsBefore(t, id, q.Before, q.Limit)
+		} else {
+			batch = rows.Scan[string](t, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
+		}
+		return nil
+	})
+	return batch, err
+}
+
+// AfterAllTimes is the greatest possible result of rows.TimeKey.
+const AfterAllTimes = "ffffffffffffff"
+
+// ReceiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
+//
+// Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
+// to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
+func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
+	prefix := rows.PrefixReceipt + string(id) + "/"
+	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
+	oldest := rows.Scan[rows.Raw](t, prefix, "", 1)
+	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(id)+"~", &last) {
+		return nil
+	}
+	first, _ := strconv.ParseInt(oldest[0].Key, 16, 64)
+	end = min(end, last+1)
+
+	for span := time.Second.Microseconds(); end > first && len(found) < n && t.Err() == nil; {
+		start := max(end-span, first)
+		batch := rows.ScanBelow[string](t, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(end)), 2*n+1)
+		if len(batch) > 2*n {
+			// The scan stopped at its limit, and may have missed the window's newest receipts. Retry with a smaller
+			// window. The retries end, because one microsecond has at most one receipt.
+			span = max(1, (end-start)/4)
+			continue
+		}
+
+		slices.Reverse(batch)
+		found = append(found, batch...)
+		end = start
+		span = 2 * span
+	}
+	return found[:min(n, len(found))]
+}

@@ -1,0 +1,180 @@
+package grants
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Retention removes old grants with their receipts: those of erased customers, and those that expired more than
+// gate.Config.KeepGrants ago.
+//
+// A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept one
+// that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
+//
+// When a customer is erased, each grant is stripped down to what prevents its reuse. A row under rows.PrefixStripped then says
+// when retention is to look at that grant again.
+type Retention struct {
+	Store rows.Store
+	Now   func() time.Time // parties.Provider.EarliestNow
+	Keep  time.Duration    // gate.Config.KeepGrants
+}
+
+// retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its
+// holders and grantees once.
+const retentionBatch = 20_000
+
+// oldGrant is what drop needs to know of a grant.
+type oldGrant struct {
+	holder, grantee registry.ID // either may be empty
+	expires         int64
+}
+
+// Stages returns the walks that find and remove old grants.
+func (rt *Retention) Stages() []passes.Stage {
+	stages := []passes.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
+	if rt.Keep != 0 {
+		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
+	}
+	return stages
+}
+
+// oldStripped returns the grant of an erased customer, and whether it is due.
+func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+	var until int64
+	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.Now().Unix() {
+		return row, false, nil
+	}
+	_, err := rt.Store.Read(ctx, rows.PrefixGrant+e.Key, &row)
+	return row, true, err
+}
+
+// longExpired returns the grant in a row, and whether it expired long ago.
+func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+	// Skip a row of accesses, or a damaged one.
+	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil {
+		return row, false, nil
+	}
+	expiredFor := rt.Now().Sub(time.Unix(row.Content.Exp, 0))
+	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.Keep, nil
+}
+
+// dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
+func (rt *Retention) dropOld(prefix string,
+	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
+	return func(ctx context.Context, done string, step passes.StepFunc) error {
+		batch := map[grant.Name]oldGrant{}
+		collect := passes.Walk(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+			for _, e := range page {
+				row, old, err := examine(ctx, e)
+				if err != nil {
+					return err
+				}
+				if old {
+					batch[grant.Name(e.Key)] = oldGrant{row.Content.Iss, row.Content.Grantee.ID, row.Content.Exp}
+				}
+			}
+			return nil
+		})
+
+		// The position stays before the first grant of the batch, until the batch is removed.
+		pace := func() error { return step(done, 1) }
+		err := collect(ctx, done, func(after string, items int) error {
+			if len(batch) >= retentionBatch {
+				if err := rt.drop(ctx, batch, pace); err != nil {
+					return err
+				}
+				clear(batch)
+			}
+			if len(batch) == 0 {
+				done = after
+			}
+			return step(done, items)
+		})
+		if err != nil {
+			return err
+		}
+		return rt.drop(ctx, batch, pace)
+	}
+}
+
+// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of
+// a listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
+// interrupted one. It calls pace for each receipt that it reads.
+func (rt *Retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
+	var unlisted []string
+	parties := map[registry.ID]bool{}
+	for name, g := range old {
+		parties[g.holder] = true
+		parties[g.grantee] = true
+		unlisted = append(unlisted, rows.PrefixHolderGrant+string(g.holder)+"/"+string(name))
+	}
+	if err := rt.Store.DeleteAll(ctx, unlisted); err != nil {
+		return err
+	}
+
+	delete(parties, "")
+	for id := range parties {
+		if err := rt.dropReceipts(ctx, id, old, pace); err != nil {
+			return err
+		}
+	}
+
+	for name, g := range old {
+		err := rt.Store.Update(ctx, g.holder, func(t *rows.Txn) error {
+			g.drop(t, string(name), rt.Now())
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropReceipts deletes the receipts of the old grants from one party's list, newest first.
+func (rt *Retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
+	var keys []string
+	list := rows.PrefixReceipt + string(id) + "/"
+	err := rows.EachReadable(ctx, rt.Store, list, func(cursor, text string) error {
+		if r, err := grant.ParseReceipt(text); err == nil {
+			if _, ok := old[r.Grant]; ok {
+				keys = append(keys, list+cursor)
+			}
+		}
+		return pace()
+	})
+	if err != nil {
+		return err
+	}
+
+	slices.Reverse(keys)
+	return rt.Store.DeleteAll(ctx, keys)
+}
+
+// drop deletes a grant's rows. Until a day after the grant's expiry it keeps the row with the grant's state, and only
+// schedules another visit. Without that row, somebody could upload the signed grant to the gate again, and undo its
+// revocation.
+func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
+	// Delete the count of file changes that a subscribed grantee was shown.
+	if c := (rows.ChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {
+		t.Delete(rows.PrefixChangeList + string(g.grantee) + "/" + c.Cursor)
+		t.Delete(rows.PrefixChangeCount + name)
+	}
+
+	if until := time.Unix(g.expires, 0).Add(24 * time.Hour); now.Before(until) {
+		t.Put(rows.PrefixStripped+name, until.Unix())
+		return
+	}
+
+	t.DeleteBatch(rows.PrefixGrant + name + "/")
+	for _, prefix := range []string{rows.PrefixGrant, rows.PrefixGrantTexts, rows.PrefixStripped} {
+		t.Delete(prefix + name)
+	}
+}

@@ -1,0 +1,284 @@
+package grants
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file ends grants. An ending is a revocation, or a replacement with a successor grant, and it is final. The gate
+// answers it with a signed receipt, and also writes it to the journal, a file outside the store that survives a restore. A
+// grant that merely expires is only marked as expired.
+
+// Revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
+// name a successor. asHolder says that the client has a holder's token.
+func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.Ending,
+	replace bool) (receipt string, _ error) {
+	var row rows.Grant
+	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
+		return "", err
+	}
+	if row.Content.Iss != who && row.Content.Grantee.ID != who {
+		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", who)
+	}
+
+	if replace {
+		if err := gs.checkSuccessor(ctx, asHolder, ending, &row); err != nil {
+			return "", err
+		}
+	}
+
+	if row.Ended() {
+		if err := gs.commitAgain(ctx, ending.Grant, row.Content.Iss); err != nil {
+			return "", err
+		}
+	}
+
+	// The first attempt ends the grant. But the grantee learns of that only by the receipt, which a busy signer may refuse.
+	deadline := time.Now().Add(signPatience)
+	for {
+		receipt, err := gs.endFor(context.WithoutCancel(ctx), who, ending)
+		if !errors.Is(err, errEndedUnsigned) || time.Now().After(deadline) || !timeutil.Sleep(ctx, signPause) {
+			return receipt, err
+		}
+	}
+}
+
+// commitAgain rewrites the row of an ended grant in a shared store. PostgreSQL shows a commit that has timed out although
+// its synchronous standby lacks it, and only another write waits for that standby.
+func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
+	if gs.Exclusive {
+		return nil
+	}
+	return gs.Store.Update(ctx, holder, func(t *rows.Txn) error {
+		var row rows.Grant
+		if t.Get(rows.PrefixGrant+string(name), &row) {
+			t.Put(rows.PrefixGrant+string(name), row)
+		}
+		return nil
+	})
+}
+
+// Revoke asks for the signature of its receipt for signPatience, with signPause between the attempts.
+const (
+	signPatience = 3 * time.Second
+	signPause    = 100 * time.Millisecond
+)
+
+// checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
+func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
+	if !asHolder {
+		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
+	}
+	if _, err := registry.ParseID(string(ending.Provider)); err != nil {
+		return grant.Errorf(vault.Invalid, "provider: %v", err)
+	}
+	if _, err := grant.ParseName(string(ending.Successor)); err != nil {
+		return grant.Errorf(vault.Invalid, "successor: %v", err)
+	}
+
+	if ending.Provider != gs.Provider.ID {
+		return nil
+	}
+	var next rows.Grant
+	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Successor), &next); err != nil {
+		return err
+	}
+	if next.Content.Succeeds(ending.Grant, &old.Content) != nil {
+		return grant.Errorf(vault.Conflict, "this vault has no grant %s that replaces this one: deposit the replacement grant first",
+			ending.Successor)
+	}
+	return checkInTime(&next.Content, &old.Content)
+}
+
+// checkInTime refuses a successor that was issued after the old grant's expiry. The company may have deleted the grant by
+// then, and would never learn of the successor.
+func checkInTime(next, old *grant.Content) error {
+	if next.Iat >= old.Exp {
+		return grant.Errorf(grant.Expired, "the grant %s has expired, so it cannot be renewed: the company must ask again",
+			next.Replaces)
+	}
+	return nil
+}
+
+// End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
+// signed with a key that is no longer valid.
+func (gs *Set) End(ctx context.Context, ending journal.Ending) (receipt string, _ error) {
+	return gs.endFor(ctx, "", ending)
+}
+
+// endFor is like End. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
+// grantee no notice of the ending.
+func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.Ending) (receipt string, _ error) {
+	var row rows.Grant
+	var signed rows.GrantTexts
+	key := string(ending.Grant)
+	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
+	err := gs.Guard.ReadVerified(ctx, func() error {
+		row = rows.Grant{}
+		signed = rows.GrantTexts{}
+		return gs.Store.View(ctx, func(t *rows.Txn) error {
+			t.Get(rows.PrefixGrant+key, &row)
+			t.Get(rows.PrefixGrantTexts+key, &signed)
+			return nil
+		})
+	})
+	if err != nil {
+		return signed.Ended, err
+	}
+	// signed.Ended is the final receipt. If there is one, the grant has ended before.
+	if signed.Ended != "" {
+		holderErased := row.Content.Iss == ""
+		if holderErased || !gs.needsResigning(ctx, signed.Ended) {
+			return signed.Ended, nil
+		}
+	}
+
+	wasInForce := !row.Ended()
+	receipt, err = gs.storeEnding(ctx, actor, ending, row, signed.Ended)
+	if errors.Is(err, errEndedUnsigned) {
+		return "", err
+	}
+
+	// A revocation must take effect even if the store fails, so fall back to the journal alone.
+	if err != nil && wasInForce && gs.Guard.AddPending(ending) {
+		gs.Log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
+		reason := vault.Unavailable
+		if errors.Is(err, storage.ErrFull) {
+			reason = vault.Full
+		}
+		onlyGate := gs.Exclusive // other gates on the store still honour the grant
+		return "", &grant.Error{Reason: reason, Ended: onlyGate,
+			Detail: "the vault has recorded that the grant has ended, but cannot store the receipt now: try again later"}
+	}
+	return receipt, err
+}
+
+// errEndedUnsigned says that a grant has ended at all gates, and that only its receipt is missing.
+var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
+	Detail: "the vault has recorded that the grant has ended, but cannot sign the receipt now: try again later"}
+
+// storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
+// the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
+func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant,
+	staleReceipt string) (string, error) {
+	final := row.Deposit
+	wasInForce := !row.Ended()
+	if wasInForce {
+		final = ending.ApplyTo(final)
+	}
+	presigned, signErr := gs.Receipts.presign(ending.Grant, &row, endingReceipt(final))
+
+	var signed rows.GrantTexts
+	key := string(ending.Grant)
+	err := gs.Store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+		t.Get(rows.PrefixGrantTexts+key, &signed)
+		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
+		if endedMeanwhile || !t.Get(rows.PrefixGrant+key, &row) {
+			return nil
+		}
+
+		endsNow := !row.Ended()
+		if endsNow {
+			journal.RecordEntry(t, row.Content.Iss, gs.Now(), journal.Entry{Ending: ending})
+			journal.ApplyEnding(t, ending, &row)
+			t.Put(rows.PrefixGrant+key, row)
+		}
+
+		if signErr == nil {
+			t.Actor = actor
+			t.Presigned = presigned
+			signed.Ended, signErr = gs.Receipts.add(t, ending.Grant, &row, endingReceipt(row.Deposit))
+		}
+		switch {
+		case signErr == nil:
+			t.Put(rows.PrefixGrantTexts+key, signed)
+		case endsNow:
+			t.Schedule(rows.AtOnce, rows.JobReceipt, key)
+		}
+		return nil
+	})
+
+	if err == nil && signErr != nil {
+		if wasInForce {
+			gs.Log.Error("a grant has ended, but its receipt cannot be signed yet", "error", signErr)
+		}
+		return "", errEndedUnsigned
+	}
+	return signed.Ended, err
+}
+
+// endingReceipt returns the last receipt of a grant that has ended in the state d.
+func endingReceipt(d grant.Deposit) grant.ReceiptContent {
+	return grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor}
+}
+
+// needsResigning reports whether a receipt should be signed again, as after the provider has replaced its key. That is so if
+// the receipt no longer verifies against the provider's registry record. It reports false if that record is unavailable or
+// lacks the gate's current key, since a new signature would not help then.
+func (gs *Set) needsResigning(ctx context.Context, receipt string) bool {
+	p, recordErr := gs.Provider.Record(ctx)
+	r, err := grant.ParseReceipt(receipt)
+	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
+}
+
+// ResignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
+// at the first failure, and the holder's next listing tries again.
+func (gs *Set) ResignEndings(ctx context.Context, list []vault.Held) {
+	for i, held := range list {
+		if held.Receipt == "" {
+			continue
+		}
+
+		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.Provider.Identity().KeyID {
+			continue
+		}
+		receipt, err := gs.End(ctx, journal.Ending{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
+		if err != nil {
+			return
+		}
+		list[i].Receipt = receipt
+	}
+}
+
+// RevokeAll revokes every live grant of a holder that covers the strand's folder at path. An empty path matches every grant.
+func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
+	return rows.Each(ctx, gs.Store, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
+		var row rows.Grant
+		if _, err := gs.Store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
+			return err
+		}
+
+		covers := path == "" || slices.Contains(row.Content.Paths, path)
+		if !row.IsLive() || !covers {
+			return nil
+		}
+		_, err := gs.End(ctx, journal.Ending{Grant: grant.Name(name)})
+		if errors.Is(err, errEndedUnsigned) {
+			return nil // the other grants must end too
+		}
+		return err
+	})
+}
+
+// Expire marks a grant as expired, which frees its share of the holder's quota.
+func (gs *Set) Expire(ctx context.Context, name grant.Name, holder registry.ID) error {
+	return gs.Store.Update(ctx, holder, func(t *rows.Txn) error {
+		var row rows.Grant
+		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsLive() {
+			journal.ReleaseGrant(t, name, &row)
+			row.Deposit.Stopped = grant.Expired
+			t.Put(rows.PrefixGrant+string(name), row)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,88 @@
+package journal
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// This file applies the ending of a grant (a revocation or a replacement) to the store's rows. A request does that, and so
+// does a replay of the journal, the file from which endings are recovered after the store has lost them.
+
+// ApplyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
+func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
+	d.Stopped = grant.Revoked
+	if ending.StrandGone {
+		d.Stopped = grant.StrandGone
+	}
+	if ending.Successor != "" {
+		d.Stopped = grant.Replaced
+		d.Provider = ending.Provider
+		d.Successor = ending.Successor
+	}
+	return d
+}
+
+// Changes reports whether the ending still applies to a grant.
+func (ending Ending) Changes(row *rows.Grant) bool {
+	if ending.StrandGone {
+		return row.IsLive()
+	}
+	return !row.Ended()
+}
+
+// ApplyEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
+func ApplyEnding(t *rows.Txn, ending Ending, row *rows.Grant) {
+	if ending.Changes(row) {
+		ReleaseGrant(t, ending.Grant, row)
+		row.Deposit = ending.ApplyTo(row.Deposit)
+	}
+}
+
+// ReleaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
+// anyone read) and of grants that subscribe to file changes.
+func ReleaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
+	if row.Content.Iss == "" || !row.IsLive() {
+		return
+	}
+
+	a := t.Account(row.Content.Iss)
+	a.Grants--
+	t.PutAccount(row.Content.Iss, a)
+
+	if row.Content.Allows(grant.Subscribe) {
+		t.Unsubscribe(name, &row.Content)
+	}
+	for _, path := range row.Content.Paths {
+		if row.Content.Open() {
+			t.Delete(rows.PrefixOpenGrant + path + " " + string(name))
+		}
+	}
+}
+
+// ReplayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
+// store gets a row too, so that nobody can upload that grant again and revive it.
+func ReplayEnding(ctx context.Context, s rows.Store, ending Ending) (changed bool, _ error) {
+	var row rows.Grant
+	key := rows.PrefixGrant + string(ending.Grant)
+	if _, err := s.Read(ctx, key, &row); err != nil || !ending.Changes(&row) {
+		return false, err
+	}
+
+	err := s.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+		known := t.Get(key, &row)
+		changed = ending.Changes(&row)
+		if !changed {
+			return nil
+		}
+
+		ApplyEnding(t, ending, &row)
+		t.Put(key, row)
+		if known && row.Ended() {
+			t.Schedule(rows.AtOnce, rows.JobReceipt, string(ending.Grant))
+		}
+		return nil
+	})
+	return changed && err == nil, err
+}

@@ -1,0 +1,289 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/erase"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Sweeper does the gate's periodic clean-up.
+//
+// Most of the work is in jobs (rows/jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
+// purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work
+// that must walk a whole store is a pass (passes/pass.go), and runs apart from the jobs.
+type Sweeper struct {
+	Store     rows.Store
+	Deleter   *files.Deleter
+	Journal   *journal.File
+	Provider  *parties.Provider
+	Grants    *grants.Set
+	Trash     *trash.Bin
+	Places    *places.Set
+	Eraser    *erase.Eraser
+	Meter     *accounts.Meter
+	Cleanup   *erase.Cleanup
+	Retention *grants.Retention
+	Now       func() time.Time
+
+	failedAt sync.Map // key of a job -> the time.Time of its last failure. The job stays due, so no clock dates its retry
+}
+
+// retryJobAfter is the pause before a failed job runs again. A receipt does not wait for it.
+const retryJobAfter = 10 * time.Minute
+
+// Sweep runs all maintenance that is due, at full speed. It continues after a failure.
+func (m *Sweeper) Sweep(ctx context.Context) error {
+	_, _ = m.Provider.Record(ctx) // without a new proof, some jobs just wait
+
+	month, err := m.Meter.NewMonth(ctx)
+	if month != "" {
+		err = passes.RunStages(ctx, m.Meter.Stages(month))
+	}
+
+	failures := []error{err}
+	failures = append(failures, m.RunJobs(ctx))
+	if m.Deleter.Hold(ctx) == nil {
+		failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedFiles))
+	}
+	failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedRows))
+	failures = append(failures, m.DropAssertions(ctx))
+	failures = append(failures, passes.RunStages(ctx, m.expiryStages()))
+	return errors.Join(failures...)
+}
+
+// Passes returns the maintenance that walks a whole store.
+func (m *Sweeper) Passes() []passes.Pass {
+	expiry := passes.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []passes.Stage { return m.expiryStages() }}
+	expiry.Due = func(_ context.Context, last passes.Row) (string, error) {
+		now := m.Provider.EarliestNow()
+		if today := now.UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal && now.After(rows.AtOnce) {
+			return today, nil
+		}
+		return "", nil
+	}
+	return append(m.Cleanup.Passes(), m.Meter.Pass(), expiry)
+}
+
+func (m *Sweeper) expiryStages() []passes.Stage {
+	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.Stages()...)
+}
+
+// DropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
+func (m *Sweeper) DropAssertions(ctx context.Context) error {
+	return passes.RunStages(ctx, []passes.Stage{m.dropExpired(rows.PrefixAssertion)})
+}
+
+// RunJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
+func (m *Sweeper) RunJobs(ctx context.Context) error {
+	m.forgetOldFailures()
+
+	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
+	run := &sweepRun{failure: m.Meter.Save(ctx), unsigned: map[string]bool{}}
+
+	// A job can schedule further jobs, so repeat until none is due.
+	for {
+		ran, err := m.runDueJobs(ctx, run)
+		if err != nil {
+			return err
+		}
+		if ran == 0 {
+			return run.failure
+		}
+	}
+}
+
+// forgetOldFailures lets the jobs run again whose pause is over, or whose failure seems to lie far in the future.
+func (m *Sweeper) forgetOldFailures() {
+	now := m.Now()
+	for key, at := range m.failedAt.Range {
+		if now.Sub(at.(time.Time)).Abs() >= retryJobAfter {
+			m.failedAt.Delete(key)
+		}
+	}
+}
+
+// FlushJournal runs the jobs that append to the journal, also those that wait for a retry. It stops at the first failure.
+func (m *Sweeper) FlushJournal(ctx context.Context) error {
+	lastRetry := rows.TimeKey(m.Now().Add(retryJobAfter + grant.ClockSkew))
+	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+		j := rows.ParseJob(key)
+		if j.Due > lastRetry {
+			return rows.ErrStopIteration
+		}
+		if j.Kind != rows.JobJournal {
+			return nil
+		}
+
+		if err := m.Journal.Append(j.Subject); err != nil {
+			return err
+		}
+		return m.finishJob(ctx, j)
+	})
+	return rows.IgnoreStop(err)
+}
+
+// sweepRun is what one sweep remembers between its passes over the jobs.
+type sweepRun struct {
+	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
+	failure      error // the error of the last job that failed
+
+	unsigned map[string]bool // by key, the receipts that have failed. The next sweep retries them, since a grantee waits for each
+}
+
+// runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
+// store. A job's own failure goes to run.failure.
+func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
+	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
+	provedDue := rows.TimeKey(m.Provider.EarliestNow())
+	filesOnHold := m.Deleter.Hold(ctx) != nil // Ready says why
+	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+		j := rows.ParseJob(key)
+		if j.Due >= notYetDue {
+			return rows.ErrStopIteration // keys sort by time
+		}
+		if j.Kind.Destroys() && j.Due > provedDue {
+			return nil
+		}
+		if j.Kind == rows.JobPurge && run.purgesOnHold {
+			return nil
+		}
+		if _, paused := m.failedAt.Load(j.Key); paused || run.unsigned[j.Key] {
+			return nil
+		}
+		if filesOnHold && m.deletesFiles(j.Kind) {
+			return nil
+		}
+
+		jobErr := m.runJob(ctx, j.Kind, j.Subject)
+		if errors.Is(jobErr, files.ErrDeletionOnHold) {
+			filesOnHold = true
+			return nil
+		}
+		if errors.Is(jobErr, trash.ErrPurgeOnHold) {
+			run.purgesOnHold = true
+			return nil
+		}
+
+		ran++
+		if jobErr == nil {
+			return m.finishJob(ctx, j)
+		}
+
+		run.failure = fmt.Errorf("%s: %w", j.Kind, jobErr)
+		if j.Kind == rows.JobReceipt {
+			run.unsigned[j.Key] = true
+		} else {
+			m.failedAt.Store(j.Key, m.Now())
+		}
+		return nil
+	})
+	return ran, rows.IgnoreStop(err)
+}
+
+// deletesFiles reports whether a job can delete something in the bucket or at the upstream.
+func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
+	if !m.Deleter.AtUpstream() {
+		return kind == rows.JobDeleteBlob
+	}
+	return kind == rows.JobErase || kind == rows.JobDropUnused // which lists a folder, and so removes old scratch files
+}
+
+// finishJob deletes a job that has run.
+func (m *Sweeper) finishJob(ctx context.Context, j rows.Job) error {
+	return m.Store.Update(ctx, registry.ID(rows.PrefixJob), func(t *rows.Txn) error {
+		t.Delete(rows.PrefixJob + j.Key)
+		return nil
+	})
+}
+
+func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string) error {
+	switch kind {
+	case rows.JobDeleteBlob:
+		return m.Deleter.DeleteBlob(ctx, subject)
+	case rows.JobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
+		return m.Journal.Append(subject)
+	case rows.JobPurge:
+		passport, _, _ := strings.Cut(subject, "/")
+		if err := m.Meter.RecordPeak(ctx, registry.ID(passport)); err != nil {
+			return err
+		}
+		const requested = false // the item has expired; nobody asked for the purge
+		return m.Trash.Purge(ctx, subject, requested)
+	case rows.JobDropUnused: // remove a strand's folder that was created but never used
+		return m.Places.DropUnused(ctx, subject)
+	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
+		return m.Places.AcceptAt(ctx, subject)
+	case rows.JobErase:
+		return m.Eraser.Resume(ctx, registry.ID(subject))
+	case rows.JobOrphans:
+		var w erase.Waiting
+		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
+		return m.queueErasure(ctx, rows.PrefixErasedFiles, w)
+	case rows.JobWipe:
+		return m.queueErasure(ctx, rows.PrefixErasedRows, erase.Waiting{})
+	}
+
+	return m.runGrantJob(ctx, kind, subject)
+}
+
+// runGrantJob runs a job whose subject is the name of a grant. It does nothing if the grant is gone.
+func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject string) error {
+	var row rows.Grant
+	if found, err := m.Store.Read(ctx, rows.PrefixGrant+subject, &row); !found {
+		return err
+	}
+
+	ending := journal.Ending{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
+	switch kind {
+	case rows.JobExpire:
+		return m.Grants.Expire(ctx, ending.Grant, row.Content.Iss)
+	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
+		return m.Journal.Append(journal.Entry{Ending: ending}.String())
+	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
+		if err := m.Provider.RequireIdentity(ctx); err != nil {
+			return err
+		}
+		_, err := m.Grants.End(ctx, ending)
+		return err
+	}
+	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
+}
+
+// queueErasure hands the job of an earlier release over to erase.Cleanup.
+func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waiting) error {
+	return m.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
+		erase.Queue(t, queue, w, m.Now())
+		return nil
+	})
+}
+
+// dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
+func (m *Sweeper) dropExpired(prefix string) passes.Stage {
+	return passes.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		var keys []string
+		cutoff := m.Provider.EarliestNow().Add(-grant.ClockSkew).Unix()
+		for _, e := range page {
+			var until int64
+			if rows.DecodeRow("", e.Value, &until) == nil && until < cutoff {
+				keys = append(keys, prefix+e.Key)
+			}
+		}
+		return m.Store.DeleteAll(ctx, keys)
+	})
+}

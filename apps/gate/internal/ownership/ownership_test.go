@@ -1,0 +1,131 @@
+package ownership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	_ "github.com/dcann/dcann/internal/testkit" // skips fsync
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// storeWith returns a new store with these rows.
+func storeWith(t *testing.T, content map[string]any) rows.Store {
+	db, err := boltdb.Open(filepath.Join(t.TempDir(), "gate.db"))
+	check(t, err)
+	t.Cleanup(func() { check(t, db.Close()) })
+
+	store := rows.NewStore(db)
+	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
+		for key, row := range content {
+			txn.Put(key, row)
+		}
+		return nil
+	}))
+	return store
+}
+
+// markedBucket has only a mark: "STORE NONCE READ-ONLY [JOURNAL STAMP]".
+type markedBucket struct {
+	storage.Blobs
+	mark string
+}
+
+func (b *markedBucket) ReadMark(context.Context, string) (string, error) { return b.mark, nil }
+
+func (b *markedBucket) WriteMark(_ context.Context, _, text string) error {
+	b.mark = text
+	return nil
+}
+
+// startGate takes the steps of a gate's start. Its store has the ID "own", and its journal the ID "none".
+func startGate(t *testing.T, content map[string]any, bucket *markedBucket) *Claim {
+	store := storeWith(t, content)
+	noJournal, err := journal.Open("", nil)
+	check(t, err)
+	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, noJournal, rows.Gate{ID: "own"}, rollback.Marker{})
+	check(t, err)
+
+	mark, err := ReadMark(t.Context(), bucket, "")
+	check(t, err)
+	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
+		Inherit(txn, guard.StoreID(), guard.JournalID())
+		DemoteIfBehind(txn, guard.StoreID(), guard.JournalID(), mark)
+		return nil
+	}))
+	return &Claim{Store: store, Guard: guard, Blobs: bucket}
+}
+
+func TestOnlyOriginalDeletes(t *testing.T) {
+	stamped := map[string]any{rows.PrefixJournalOffset + "writer/0": 5}
+	for name, test := range map[string]struct {
+		rows      map[string]any
+		mark      string
+		takesOver bool
+		want      error
+	}{
+		"a new gate":                 {},
+		"restored":                   {rows: map[string]any{rows.KeyCopy: CopyRow{}}, want: errUnpromoted},
+		"migrated with this journal": {rows: map[string]any{rows.KeyCopy: CopyRow{Heir: "none"}}},
+		"migrated with another":      {rows: map[string]any{rows.KeyCopy: CopyRow{Heir: "other"}}, want: errUnpromoted},
+		"another gate's database":    {rows: map[string]any{rows.PrefixHeartbeat + "other": 1}, want: errNotOwner},
+		"as far as the mark":         {rows: stamped, mark: "own x false writer 5"},
+		"behind the mark":            {rows: stamped, mark: "own x false writer 6", want: errBehindMark},
+		"an earlier release's mark":  {mark: "own x false"},
+		"another store's mark":       {mark: "other x false writer 6", want: ErrBucketInUse},
+		"a read-only predecessor":    {mark: "other x true"},
+		"an accepted loss":           {mark: "other x false", takesOver: true},
+	} {
+		claim := startGate(t, test.rows, &markedBucket{mark: test.mark})
+		claim.TakesOver = test.takesOver
+		if err := claim.Hold(t.Context()); !errors.Is(err, test.want) {
+			t.Errorf("%s: got %v, want %v", name, err, test.want)
+		}
+	}
+}
+
+// renewedBucket is the bucket of a gate that still runs.
+type renewedBucket struct{ *markedBucket }
+
+func (renewedBucket) ReadMark(context.Context, string) (string, error) {
+	return fmt.Sprintf("other %d false", time.Now().Truncate(markInterval).Unix()), nil
+}
+
+func TestPromoteNeedsOriginalStopped(t *testing.T) {
+	for _, test := range []struct {
+		running       bool
+		promote, hold error
+	}{
+		{running: false},
+		{running: true, promote: ErrBucketInUse, hold: errUnpromoted},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			bucket := &markedBucket{mark: "other x false"}
+			claim := startGate(t, map[string]any{rows.KeyCopy: CopyRow{}}, bucket)
+			if test.running {
+				claim.Blobs = renewedBucket{bucket}
+			}
+
+			promote := claim.Promote(t.Context())
+			hold := claim.Hold(t.Context())
+			if !errors.Is(promote, test.promote) || !errors.Is(hold, test.hold) {
+				t.Errorf("got %v from Promote and %v from Hold, want %v and %v", promote, hold, test.promote, test.hold)
+			}
+		})
+	}
+}

@@ -1,0 +1,181 @@
+package places
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file has the provider's operations on places, the folders of the holders' strands: list, add and remove.
+//
+// The files may be at an upstream, an existing storage server behind the gate. A place's path is normally also its folder
+// there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
+// folder.
+
+// Info describes a place. It converts to gate.PlaceInfo.
+type Info struct {
+	Passport registry.ID
+	ID       string
+	Path     string
+	Folder   string // at the upstream, if it differs from Path
+	Files    int64
+	Bytes    int64
+	Created  time.Time
+	Deleted  bool // it is in the trash
+	Blocked  bool
+}
+
+// Mapped is a place that its provider has added.
+type Mapped struct {
+	Path, Folder string
+}
+
+// Filter selects places. It converts from gate.PlaceFilter.
+type Filter struct {
+	Passport registry.ID
+
+	// Gone selects the places of passports that are proved to be deactivated or erased. The listing then resolves each
+	// passport, and fails if one cannot be proved. A gate never deletes such places by itself.
+	Gone bool
+}
+
+// Each calls fn for each place that the filter selects, in the order of passports.
+func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
+	prefix := rows.PrefixHolderPlace
+	if filter.Passport != "" {
+		prefix += string(filter.Passport) + "/"
+	}
+
+	var unproved error
+	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.Raw) error {
+		// The row's full key is rows.PrefixHolderPlace + passport + "/" + path.
+		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderPlace):], "/")
+		var p rows.Place
+		var a rows.Account
+		var folder string
+		err := ps.Store.View(ctx, func(t *rows.Txn) error {
+			if t.Get(rows.PrefixPlace+path, &p) {
+				a = t.Account(p.Holder)
+			}
+			if mapped := t.Folder(path); mapped != path {
+				folder = mapped
+			}
+			return nil
+		})
+		if err != nil || p.Holder == "" {
+			return err
+		}
+
+		if filter.Gone {
+			holder := ps.Parties.Get(ctx, p.Holder)
+			if holder.Unproved != nil {
+				unproved = holder.Unproved
+			}
+			if !holder.Gone() {
+				return nil
+			}
+		}
+
+		return fn(Info{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
+			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked})
+	})
+
+	if err == nil && unproved != nil {
+		return grant.Errorf(grant.ReasonOf(unproved),
+			"the list may be incomplete, because a passport could not be looked up: %v", unproved)
+	}
+	return err
+}
+
+// AddAt gives a passport a place in a folder that the provider chooses. It is idempotent.
+func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Mapped, error) {
+	folder = strings.Trim(folder, "/")
+	if _, err := registry.ParseID(string(passport)); err != nil {
+		return Mapped{}, grant.Errorf(vault.Invalid, "passport: %v", err)
+	}
+	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
+		return Mapped{}, err
+	}
+
+	path := folder
+	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
+		for _, p := range t.PlacesOf(passport) {
+			if p.ID != id || p.Deleted != "" {
+				continue
+			}
+			if t.Folder(p.Path) != folder {
+				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
+					"choose another id", id, t.Folder(p.Path))
+			}
+			path = p.Path
+			return nil
+		}
+
+		if overlaps(t, rows.PrefixPlace, folder) || overlaps(t, rows.PrefixFolderPath, folder) {
+			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
+		}
+
+		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
+			path = rows.MappedPrefix + rows.RandomName()
+			t.Put(rows.PrefixFolder+path, folder)
+			t.Put(rows.PrefixFolderPath+folder, path)
+		}
+		return ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
+	})
+	return Mapped{Path: path, Folder: folder}, err
+}
+
+func checkFolder(folder string) error {
+	first, _, _ := strings.Cut(folder, "/")
+	validName := vault.CheckStoredName(folder) == nil
+	usable := registry.ValidPath(folder) || upstream.CheckPath(folder) == nil
+
+	switch {
+	case strings.Count(folder, "/") > 3 || !validName || !usable:
+		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 folder names, such as accounts/4711", folder)
+	case folder == rows.PlacePrefix || first+"/" == vault.PathReserved || first == ".well-known":
+		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)
+	}
+	return nil
+}
+
+// overlaps reports whether there is a row under prefix for this folder, for one of its parents, or for a folder inside it.
+func overlaps(t *rows.Txn, prefix, folder string) bool {
+	for above := range rows.PathsIn(folder + "/") {
+		if t.Get(prefix+above, new(rows.Raw)) {
+			return true
+		}
+	}
+	return len(rows.Scan[rows.Raw](t, prefix+folder+"/", "", 1)) > 0
+}
+
+// RemoveAt removes any holder's place, given its path or its folder at the upstream.
+func (ps *Set) RemoveAt(ctx context.Context, path string) error {
+	var p rows.Place
+	path = strings.Trim(path, "/")
+	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
+		return err
+	}
+
+	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
+	}
+
+	if err := ps.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+		return err
+	}
+	return ps.remove(ctx, p, journal.ByProvider)
+}

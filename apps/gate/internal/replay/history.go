@@ -1,0 +1,130 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+)
+
+// This file replays the deletes and undeletes of one file from the journal, into a store that has lost writes, as after a
+// restore from a backup. A file has at most one live version, and any number of deleted or overwritten ones in the trash.
+//
+// Events are ordered by a counter that rises within the holder's account. Each journal entry has one. A version keeps the
+// counter from when it was stored, and in File.Act the counter of its last delete or undelete.
+
+// fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the
+// result must not depend on their order. So whatever a replay learns is saved in the versions' rows for the next replay.
+//
+// The current version is the one that was most recently stored, deleted or undeleted. It is the only candidate for being
+// live. An entry for a version that the store has changes only that version, and only if the entry is newer.
+//
+// The current version also substitutes for newer versions that the store has lost. For example, the store has only v1, while
+// the holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks it with
+// rows.TrashItem.Instead. If a later entry undeletes v2, then v1 comes back.
+type fileHistory struct {
+	versions []*pastVersion    // the live version, if there is one, comes first
+	lost     rows.LostCounters // the newest delete and undelete of versions that the store has lost
+}
+
+type pastVersion struct {
+	key     string // the key in the trash; empty for the live version
+	row     rows.TrashItem
+	wanted  bool // the holder has not deleted this very version
+	changed bool // the row must be written back
+}
+
+// counter returns the counter of the version's last store, delete or undelete.
+func (v *pastVersion) counter() int64 { return max(v.row.File.StoredCounter(), v.row.File.Act) }
+
+// readHistory reads the live file at a target, and its versions in the trash under keys.
+func readHistory(t *rows.Txn, at rows.Target, keys []string) *fileHistory {
+	h := new(fileHistory)
+	if live := t.File(at); live != nil {
+		h.versions = append(h.versions, &pastVersion{row: rows.TrashItem{File: *live}, wanted: true})
+	}
+	for _, key := range keys {
+		if d := (rows.TrashItem{}); t.Get(key, &d) {
+			h.versions = append(h.versions, &pastVersion{key: key, row: d, wanted: d.Instead})
+		}
+	}
+
+	for _, v := range h.versions {
+		if l := v.row.File.Lost; l != nil {
+			h.lost = rows.LostCounters{Delete: max(h.lost.Delete, l.Delete), Undelete: max(h.lost.Undelete, l.Undelete)}
+		}
+	}
+	return h
+}
+
+// apply applies one delete or undelete, in memory.
+func (h *fileHistory) apply(a journal.Entry) {
+	i := slices.IndexFunc(h.versions, func(v *pastVersion) bool { return v.row.File.Blob == a.Version })
+	switch {
+	case i < 0 && a.Kind == journal.EntryDelete: // a version that the store has lost
+		h.lost.Delete = max(h.lost.Delete, a.Counter)
+	case i < 0: // an undelete of a lost version
+		h.lost.Undelete = max(h.lost.Undelete, a.Counter)
+	case h.versions[i].counter() < a.Counter:
+		v := h.versions[i]
+		v.row.File.Act = a.Counter
+		v.wanted = a.Kind == journal.EntryUndelete
+		v.changed = true
+	}
+}
+
+// current returns the version with the highest counter, if this replay has changed that version. Otherwise it prefers the
+// live version: an earlier release may have undeleted that version without raising its counter.
+func (h *fileHistory) current() *pastVersion {
+	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
+	if !latest.changed && h.versions[0].key == "" {
+		return h.versions[0]
+	}
+	return latest
+}
+
+// store writes the versions back, and reports whether that has changed which version is live.
+func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed bool) {
+	if len(h.versions) == 0 {
+		return false
+	}
+
+	current := h.current()
+	f := &current.row.File
+	lostIsNewer := max(h.lost.Delete, h.lost.Undelete) > current.counter()
+	if lostIsNewer && (f.Lost == nil || *f.Lost != h.lost) {
+		f.Lost = &h.lost
+		current.changed = true
+	}
+
+	for _, v := range h.versions {
+		if v.changed && v.key == "" {
+			t.Put(rows.PrefixFile+at.Route(), v.row.File)
+		} else if v.changed {
+			v.row.Instead = v.wanted
+			t.Put(v.key, v.row)
+		}
+	}
+
+	// The file exists unless the holder has deleted the current version, or the newest event is the delete of a lost one.
+	// The calls of Swap change no total usage and have no deletion's counter to record, so they pass zeros.
+	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
+	live := current.wanted && !lostDeleteIsNewest
+	switch {
+	case live && current.key != "" && t.CheckFolders(at) == nil: // bring the current version back from the trash
+		t.Delete(current.key)
+		tr.Swap(t, at, &current.row.File, rows.Usage{}, 0)
+		return true
+	case !live && h.versions[0].key == "": // move the live version to the trash
+		key := tr.Swap(t, at, nil, rows.Usage{}, 0)
+		d := rows.TrashItem{}
+		if current.key == "" && current.wanted && t.Get(key, &d) {
+			d.Instead = true
+			t.Put(key, d)
+		}
+		return true
+	}
+	return false
+}

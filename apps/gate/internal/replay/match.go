@@ -1,0 +1,154 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"hash/crc32"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/spool"
+	"github.com/dcann/dcann/registry"
+)
+
+// matcher finds the rows that journal entries are about. An entry names its subject only by a hash, its alias, so the store
+// must be scanned for it.
+//
+// Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are
+// divided by alias, and matched part by part. The journal and the store are each read once.
+type matcher struct {
+	entries spool.Spool // their texts
+	rows    spool.Spool // alias + " " + key
+	named   []bool      // by the hash of an alias: false if no entry has it; nil while there are no entries
+	erases  bool        // some entry erases a customer
+}
+
+const (
+	namedSlots  = 1 << 20
+	replayBatch = 100_000 // limits the entries in memory
+)
+
+func newMatcher(tempDir string) *matcher {
+	return &matcher{entries: spool.Spool{Dir: tempDir}, rows: spool.Spool{Dir: tempDir}}
+}
+
+func (m *matcher) close() {
+	m.entries.Close()
+	m.rows.Close()
+}
+
+func (m *matcher) addEntry(e journal.Entry) error {
+	if m.named == nil {
+		m.named = make([]bool, namedSlots)
+	}
+	if e.Kind == journal.EntryErase {
+		m.erases = true
+	}
+
+	hash := crc32.ChecksumIEEE([]byte(e.Subject))
+	m.named[hash%namedSlots] = true
+	return m.entries.Add(hash%spool.Parts, e.String())
+}
+
+func (m *matcher) addRow(subject, key string) error {
+	hash := crc32.ChecksumIEEE([]byte(subject))
+	if !m.named[hash%namedSlots] {
+		return nil
+	}
+	return m.rows.Add(hash%spool.Parts, subject+" "+key)
+}
+
+// addRows adds every account, customer, invitation and place of the store.
+func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
+	err := rows.Each(ctx, s, rows.PrefixAccount, func(id string, _ rows.Raw) error {
+		if err := m.addRow(rows.Alias(id), rows.PrefixAccount+id); err != nil || !m.erases {
+			return err
+		}
+		// A customer who joined under an earlier release may have no row with the time of joining.
+		return m.addRow(accounts.CustomerRow{}.Alias(registry.ID(id)), rows.PrefixCustomer+id)
+	})
+	if err != nil {
+		return err
+	}
+
+	if m.erases {
+		err := rows.EachReadable(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
+			return m.addRow(c.Alias(registry.ID(id)), rows.PrefixCustomer+id)
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
+		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error {
+			return m.addRow(accounts.InvitationAlias(hash), prefix+hash)
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	return rows.EachReadable(ctx, s, rows.PrefixPlace, func(path string, p rows.Place) error {
+		return m.addRow(p.Alias(), rows.PrefixPlace+path)
+	})
+}
+
+// match calls apply with the key of each row that has entries, and with those entries, newest first. A row's entries may
+// come in several calls, and the row may have changed since the scan.
+func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string, entries []journal.Entry) error) error {
+	if m.named == nil {
+		return nil
+	}
+	if err := m.addRows(ctx, s); err != nil {
+		return err
+	}
+
+	for part := range spool.Parts {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := m.matchPart(part, apply); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *matcher) matchPart(part int, apply func(key string, entries []journal.Entry) error) error {
+	batch := map[string][]journal.Entry{} // by the subject's alias
+	flush := func() error {
+		defer clear(batch)
+		return m.rows.Each(part, func(line string) error {
+			subject, key, _ := strings.Cut(line, " ")
+			entries := batch[subject]
+			if entries == nil {
+				return nil
+			}
+			slices.SortFunc(entries, func(a, b journal.Entry) int { return cmp.Compare(b.Counter, a.Counter) })
+			return apply(key, entries)
+		})
+	}
+
+	count := 0
+	err := m.entries.Each(part, func(line string) error {
+		e, err := journal.ParseEntry(strings.Fields(line))
+		if err != nil {
+			return err
+		}
+
+		batch[e.Subject] = append(batch[e.Subject], e)
+		count++
+		if count%replayBatch != 0 {
+			return nil
+		}
+		return flush()
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}

@@ -1,0 +1,339 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/erase"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file repairs a store that has lost writes, as after a restore from a backup. The journal is a file outside the store,
+// with an entry for each revocation, deletion, block and the like. Replaying it keeps these in force.
+//
+// A place is the folder of one of a holder's strands. Deleted places and files stay in the trash until they are purged.
+//
+// An entry's counter rises within the holder's account, and is about the time in microseconds. A row keeps the
+// counter of the last entry that changed it, in the field Act (BlockAct in an account). Comparing the two counters tells
+// whether an entry is newer than the row.
+
+// Replayer applies journal entries to a store that may have lost them. An entry changes only rows that are older than the
+// entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
+// upstream storage server.
+//
+// An ending, which revokes or replaces a grant, names its grant and is applied at once. Other entries name their subject (a
+// place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
+type Replayer struct {
+	store   rows.Store
+	trash   *trash.Bin
+	now     func() time.Time
+	tempDir string
+	Stored  map[string]bool // texts of entries that the store is known to have
+
+	Endings, Others int // how many endings, and how many other entries, have changed something
+}
+
+// New returns a Replayer for a store. A long journal needs a temporary file in tempDir.
+func New(s rows.Store, now func() time.Time, tempDir string) *Replayer {
+	return &Replayer{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, tempDir: tempDir}
+}
+
+// Run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were
+// replayed.
+func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {
+	m := newMatcher(r.tempDir)
+	defer m.close()
+
+	var badLine error
+	for _, lines := range journals {
+		err := journal.ReadEntries(lines, func(e journal.Entry) error { return r.read(ctx, m, e) })
+		if _, ok := errors.AsType[*journal.LineError](err); err != nil && !ok {
+			return err
+		}
+		badLine = cmp.Or(badLine, err)
+	}
+
+	err := m.match(ctx, r.store, func(key string, entries []journal.Entry) error { return r.apply(ctx, key, entries) })
+	return cmp.Or(err, badLine)
+}
+
+// read applies an ending, and passes any other entry to m.
+func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if len(r.Stored) > 0 && r.Stored[e.String()] {
+		return nil
+	}
+	if e.Kind != journal.EntryEndGrant {
+		return m.addEntry(e)
+	}
+
+	changed, err := journal.ReplayEnding(ctx, r.store, e.Ending)
+	if changed {
+		r.Endings++
+	}
+	return err
+}
+
+// apply applies entries, which are sorted newest first, to their subject in the row with this key.
+func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entry) error {
+	kind, name, _ := strings.Cut(key, "/")
+	switch kind + "/" {
+	case rows.PrefixAccount:
+		return r.block(ctx, registry.ID(name), entries[0])
+	case rows.PrefixCustomer:
+		return r.erase(ctx, registry.ID(name), entries[0])
+	case rows.PrefixInvitation, rows.PrefixInvitationInfo:
+		return r.cancel(ctx, key, name)
+	}
+
+	var p rows.Place
+	if found, err := r.store.Read(ctx, key, &p); !found || p.Alias() != entries[0].Subject {
+		return err
+	}
+	return r.placeAndFiles(ctx, p, entries)
+}
+
+// placeAndFiles applies the entries for a place, and then those for its files.
+func (r *Replayer) placeAndFiles(ctx context.Context, p rows.Place, all []journal.Entry) error {
+	byName := map[string][]journal.Entry{}
+	for _, a := range all {
+		byName[a.Name] = append(byName[a.Name], a)
+	}
+
+	entries := byName[""] // for the place itself
+	// Apply the place's newest delete or undelete. Then purge the place, if a purge is its newest entry of all.
+	if i := slices.IndexFunc(entries, func(a journal.Entry) bool { return a.Kind != journal.EntryPurge }); i >= 0 {
+		if err := r.place(ctx, p, entries[i]); err != nil {
+			return err
+		}
+	}
+	if len(entries) > 0 && entries[0].Kind == journal.EntryPurge && p.Act < entries[0].Counter {
+		return r.purgePlace(ctx, p, entries[0])
+	}
+
+	delete(byName, "")
+	if len(byName) == 0 {
+		return nil
+	}
+	return r.files(ctx, p, byName)
+}
+
+// block applies a customer's newest block or unblock, unless the account has a newer one.
+func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal.Entry) error {
+	return r.store.Update(ctx, passport, func(t *rows.Txn) error {
+		var a rows.Account
+		if t.Get(rows.PrefixAccount+string(passport), &a) && a.BlockAct < last.Counter {
+			a.Blocked = last.Kind == journal.EntryBlock
+			a.BlockAct = last.Counter
+			a.Counter = max(a.Counter, last.Counter)
+			t.PutAccount(passport, a)
+			r.Others++
+		}
+		return nil
+	})
+}
+
+// erase repeats the erase of a customer. It skips a customer whose erase is already in progress: the periodic maintenance
+// (Sweep) finishes that erase, and also deletes the files at an upstream.
+func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
+	var mustErase bool
+	err := r.store.View(ctx, func(t *rows.Txn) error {
+		var a rows.Account
+		c := accounts.ReadCustomer(t, passport)
+		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.Alias(passport) != entry.Subject {
+			return nil
+		}
+
+		// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
+		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
+		// a place that is newer than the erase shows that the customer has returned.
+		erasedAt := entry.Counter / 1e6 // in seconds, like Created
+		hasNewerPlace := slices.ContainsFunc(t.PlacesOf(passport), func(p rows.Place) bool { return p.Created > erasedAt })
+		mustErase = c.Since != 0 || !hasNewerPlace
+		return nil
+	})
+	if err != nil || !mustErase {
+		return err
+	}
+
+	r.Others++
+	return erase.Repeat(ctx, r.store, r.now, passport)
+}
+
+// cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.
+func (r *Replayer) cancel(ctx context.Context, key, hash string) error {
+	return r.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
+		if t.Get(key, new(rows.Raw)) {
+			accounts.DropInvitation(t, hash)
+			r.Others++
+		}
+		return nil
+	})
+}
+
+// place applies a place's newest delete or undelete, unless the place has a newer one.
+func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) error {
+	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		var current rows.Place
+		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != last.Subject || current.Act >= last.Counter {
+			return nil
+		}
+
+		t.Delete(rows.PrefixFolderSeen + p.Path) // a deletion removed the upstream's folder, so do not expect it there
+		current.Act = last.Counter
+		switch {
+		case last.Kind == journal.EntryDelete && current.Deleted == "":
+			r.trash.DeletePlace(t, current)
+			if last.Version == journal.ByProvider { // the provider deleted the place, not its holder
+				trash.MarkRemoved(t, current.Holder)
+			}
+		case last.Kind == journal.EntryUndelete && current.Deleted != "":
+			r.trash.UndeletePlace(t, current)
+		default:
+			t.Put(rows.PrefixPlace+p.Path, current)
+		}
+
+		r.Others++
+		return nil
+	})
+}
+
+// purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
+// can finish an interrupted purge.
+func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.Entry) error {
+	r.Others++
+	prefix := rows.PrefixTrash + string(p.Holder) + "/"
+	err := rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+		if d.Path != p.Path || d.Name == "" {
+			return nil
+		}
+		return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+			if t.Get(prefix+id, &d) {
+				t.Delete(prefix + id)
+				r.trash.DropFile(t, p.Holder, d.File)
+			}
+			return nil
+		})
+	})
+
+	if err != nil {
+		return err
+	}
+
+	for {
+		done, err := r.purgePlaceBatch(ctx, p, purge)
+		if done || err != nil {
+			return err
+		}
+	}
+}
+
+// purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
+func (r *Replayer) purgePlaceBatch(ctx context.Context, p rows.Place, purge journal.Entry) (done bool, _ error) {
+	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		var current rows.Place
+		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != purge.Subject {
+			done = true
+			return nil
+		}
+
+		done = r.trash.DropPlace(t, current)
+		if done {
+			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
+			accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.Counter))
+		}
+		return nil
+	})
+	return done, err
+}
+
+// files applies the entries for the files of a place. byName has them by the alias of the file's name.
+func (r *Replayer) files(ctx context.Context, p rows.Place, byName map[string][]journal.Entry) error {
+	subject := p.Alias()
+	prefix := rows.PrefixTrash + string(p.Holder) + "/"
+
+	// Find the names behind the aliases, among the live files and in the trash.
+	found := map[string][]string{} // by name: the keys of its versions in the trash
+	err := rows.Each(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.Raw) error {
+		if byName[rows.Alias(subject, name)] != nil {
+			found[strings.Clone(name)] = nil
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	err = rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+		if d.Path == p.Path && byName[rows.Alias(subject, d.Name)] != nil {
+			found[d.Name] = append(found[d.Name], prefix+id)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for name, versions := range found {
+		err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+			r.file(t, rows.Target{Holder: p.Holder, Path: p.Path, Name: name}, versions, byName[rows.Alias(subject, name)])
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
+// trash.
+func (r *Replayer) file(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) {
+	if r.remove(t, at, versions, entries) {
+		r.Others++
+	}
+
+	h := readHistory(t, at, versions)
+	for _, a := range entries {
+		if a.Kind == journal.EntryDelete || a.Kind == journal.EntryUndelete {
+			h.apply(a)
+		}
+	}
+	if h.store(t, at, r.trash) {
+		r.Others++
+	}
+}
+
+// remove drops the versions of a file that an entry has removed or purged.
+func (r *Replayer) remove(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) (changed bool) {
+	gone := func(f rows.File) bool {
+		return slices.ContainsFunc(entries, func(a journal.Entry) bool {
+			removed := a.Kind == journal.EntryRemove && f.StoredCounter() < a.Counter
+			purged := a.Kind == journal.EntryPurge && a.Version == f.Blob
+			return removed || purged
+		})
+	}
+
+	if live := t.File(at); live != nil && gone(*live) {
+		key := r.trash.Swap(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
+		versions = append(slices.Clip(versions), key)
+	}
+	for _, key := range versions {
+		if d := (rows.TrashItem{}); t.Get(key, &d) && gone(d.File) {
+			t.Delete(key)
+			r.trash.DropFile(t, at.Holder, d.File)
+			changed = true
+		}
+	}
+	return changed
+}

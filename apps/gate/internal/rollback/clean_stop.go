@@ -1,0 +1,68 @@
+package rollback
+
+import (
+	"maps"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+)
+
+// Several gates can share one store. Each also writes its revocations to a file of its own, its journal. If the store loses
+// commits (a rollback), grants stay paused until every gate that was running has replayed its journal into the store
+// (rollback.go).
+//
+// This file records clean shutdowns, so that nobody waits for the journal of a gate that was not running.
+
+// cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
+//
+// After a rollback the record alone proves nothing: the gate may have started again, and the rollback may have undone the
+// deletion. So each running gate reads these records at every check of the store, and after a rollback relies on the ones
+// that it last saw (Guard.stopped).
+type cleanStop struct {
+	Time int64 // of the gate's last heartbeat, the timestamp that a running gate regularly writes to the store
+	Size int64 // of its journal
+}
+
+// recordStop records whether the gate with this journal has stopped. It also drops records that are over a day old.
+func recordStop(t *rows.Txn, journal string, now time.Time, size int64, stopped bool) {
+	all := map[string]cleanStop{}
+	t.Get(rows.KeyStopped, &all)
+	if _, recorded := all[journal]; !recorded && !stopped {
+		return
+	}
+
+	maps.DeleteFunc(all, func(id string, s cleanStop) bool {
+		return id == journal || now.Sub(time.Unix(s.Time, 0)) > 24*time.Hour
+	})
+	if stopped {
+		all[journal] = cleanStop{now.Unix(), size}
+	}
+	t.Put(rows.KeyStopped, all)
+}
+
+// stoppedGates returns the sizes of the journals whose gates have shut down cleanly, by journal id.
+func stoppedGates(t *rows.Txn) map[string]int64 {
+	var all map[string]cleanStop
+	t.Get(rows.KeyStopped, &all)
+
+	sizes := map[string]int64{}
+	for id, s := range all {
+		var heartbeat int64
+		t.Get(rows.PrefixHeartbeat+id, &heartbeat)
+
+		// A gate of an earlier release does not delete the record when it starts. Only its later heartbeat shows that it
+		// ran.
+		if heartbeat == s.Time {
+			sizes[id] = s.Size
+		}
+	}
+	return sizes
+}
+
+// hasWholeJournal reports whether a rolled-back store has every entry of another gate's journal. That is so if the gate was
+// stopped at the last verification before the loss, and the store has its journal to the end. The caller holds checkLock.
+func (gd *Guard) hasWholeJournal(t *rows.Txn, journal string) bool {
+	size, stopped := gd.stopped[journal]
+	var offset int64
+	return stopped && t.Get(rows.PrefixJournalOffset+journal, &offset) && offset >= size
+}

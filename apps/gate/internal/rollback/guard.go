@@ -1,0 +1,332 @@
+package rollback
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A store can be rolled back, that is, lose committed writes, as in a database failover. A lost revocation would give a company
+// its access back. So the gate also appends each revocation and deletion to a file of its own, the journal. When it finds that
+// the store was rolled back, it replays the journal: it applies the entries to the store again.
+
+// Guard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
+// (apps/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
+// the store is verified, which means checked for a rollback.
+//
+// The check (rollback.go) uses stamps: counters in the store that each update raises. The gate remembers their values, so a
+// lower stamp in the store shows that commits were lost.
+type Guard struct {
+	storage.Rows // the underlying store
+
+	journal   *journal.File
+	stamps    *stamps
+	reconnect storage.Reconnector // nil for a store in a file
+	replay    ReplayFunc
+	now       func() time.Time
+	log       *slog.Logger
+	readOnly  bool
+
+	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
+	invalidations, verified atomic.Uint64
+
+	state atomic.Pointer[RestoreState] // replaced by a new pointer whenever earlier reads may be wrong
+
+	// pending has the endings of grants (revocations and replacements) that are in the journal, but that the store failed to
+	// save. It maps a grant.Name to a journal.Ending.
+	pending sync.Map
+
+	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a regular write that tells other
+	// gates that this one runs, and how much of its journal the store has.
+	dirty atomic.Bool
+
+	replaced atomic.Bool // the last verification found a different store
+
+	mu sync.Mutex
+
+	// An update stores each journal entry as a job row too, in case the append fails. These are the keys of the rows whose
+	// entries have reached the journal. The next heartbeat deletes the rows.
+	journaledKeys []string
+
+	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
+	// Both flags are cleared by the first replay.
+	needsReplay   bool
+	stampsMissing bool // the gate has no stamps from its last run that apply to this store
+
+	lastHeartbeat  time.Time
+	journalWarning string           // a warning about the journal, until the next start
+	stopped        map[string]int64 // journal sizes of the gates that were shut down at the last verification
+	closing        bool
+}
+
+// RestoreState is what requests need to know about the store's restores and rollbacks.
+type RestoreState struct {
+	restored int64 // the time of the last one; 0 if there was none
+
+	// A grant is paused if its rows.Grant.Restored is older than this time. A paused grant allows nothing, because the store may
+	// have lost its revocation.
+	paused int64
+}
+
+// ReplayFunc applies the lines of a journal to a store, except the entries whose texts are in stored.
+type ReplayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
+
+// Options are the settings of a Guard.
+type Options struct {
+	Replay   ReplayFunc
+	Now      func() time.Time
+	Log      *slog.Logger
+	ReadOnly bool // gate.Config.ReadOnly
+}
+
+// NewGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
+// That run may have been on another store.
+func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.Gate, last Marker) (*Guard, error) {
+	gd := &Guard{
+		Rows:    s.Rows,
+		journal: j,
+		replay:  c.Replay,
+		stamps: &stamps{store: s, journal: j.ID(), now: c.Now, changed: make(chan struct{}, 1), seen: []int64{0},
+			storeID: storeRow.StoreID(), restored: storeRow.Restored},
+		now:         c.Now,
+		log:         c.Log,
+		readOnly:    c.ReadOnly,
+		checkLock:   make(chan struct{}, 1),
+		needsReplay: j.Enabled(),
+	}
+	gd.reconnect, _ = s.Rows.(storage.Reconnector)
+	gd.state.Store(&RestoreState{restored: storeRow.Restored})
+	gd.invalidations.Store(1) // the store starts out unverified
+	if !j.Enabled() {
+		return gd, nil
+	}
+
+	var hasCustomers bool
+	if err := s.View(ctx, func(t *rows.Txn) error { hasCustomers = t.HasPlaces(); return nil }); err != nil {
+		return nil, err
+	}
+
+	// Decide whether the stamps of the last run apply to this store.
+	switch {
+	case last.store == storeRow.StoreID(): // the same store as in the last run
+		gd.stamps.resume(last.stamps)
+		gd.stamps.restored = last.restored
+	case !hasCustomers: // another store, without customers
+		gd.stampsMissing = true
+		last.LastWrite = 0
+	case last.MissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
+		gd.stamps.resume(last.stamps)
+	default: // a restored or migrated store, or no marker file
+		gd.stampsMissing = true
+	}
+	gd.stamps.lastWrite.Store(last.LastWrite)
+
+	if err := gd.stamps.open(j.Path() + markerSuffix); err != nil {
+		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
+			"the next start may not notice a wrong or older store", "error", err)
+	}
+	return gd, nil
+}
+
+// KeepSavingMarker keeps the marker file up to date until ctx is cancelled.
+func (gd *Guard) KeepSavingMarker(ctx context.Context) { gd.stamps.saveLoop(ctx) }
+
+// Stop writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
+// replay.
+func (gd *Guard) Stop() error {
+	ctx, cancel := context.WithTimeout(context.Background(), CheckLockTimeout)
+	defer cancel()
+
+	_ = gd.withCheckLock(ctx, func() error { gd.closing = true; return nil })
+	gd.dirty.Store(true)
+	_, _ = gd.Check(ctx)
+	return gd.CloseFiles()
+}
+
+// CloseFiles closes the marker file and the journal, without a last heartbeat.
+func (gd *Guard) CloseFiles() error {
+	return errors.Join(gd.stamps.close(), gd.journal.Close())
+}
+
+// generation returns a number that rises whenever the store may have been rolled back: with each invalidation, and with each
+// new connection to a database server.
+func (gd *Guard) generation() uint64 {
+	if gd.reconnect == nil {
+		return gd.invalidations.Load()
+	}
+	return gd.invalidations.Load() + gd.reconnect.Epoch()
+}
+
+var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
+	Detail: "the vault is comparing its store with its journal; try again later"}
+
+// CheckLockTimeout is how long a request waits for a verification that another goroutine is running.
+const CheckLockTimeout = 5 * time.Second
+
+// withCheckLock runs fn while it holds checkLock.
+func (gd *Guard) withCheckLock(ctx context.Context, fn func() error) error {
+	select {
+	case gd.checkLock <- struct{}{}:
+		defer func() { <-gd.checkLock }()
+		return fn()
+	case <-time.After(CheckLockTimeout):
+		return errVerifying
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// ensureVerified verifies the store, unless it has been verified in the current generation.
+func (gd *Guard) ensureVerified(ctx context.Context) error {
+	generation := gd.generation()
+	if gd.verified.Load() >= generation {
+		return nil
+	}
+	return gd.withCheckLock(ctx, func() error {
+		if gd.verified.Load() >= generation {
+			return nil
+		}
+		return gd.verify(ctx)
+	})
+}
+
+// ReadVerified runs read, and then makes sure that the store is verified. It runs read again if read may have seen a
+// rolled-back store.
+func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
+	for {
+		before := gd.state.Load()
+		err := read()
+		if err := gd.ensureVerified(ctx); err != nil {
+			return err
+		}
+		if gd.state.Load() == before {
+			return err
+		}
+	}
+}
+
+// EffectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
+// a rollback.
+func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
+	d := row.Deposit
+	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
+		return ending.(journal.Ending).ApplyTo(d)
+	}
+	if d.Stopped == "" && row.Restored < gd.state.Load().paused {
+		d.Stopped = grant.Paused
+	}
+	return d
+}
+
+// AddPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
+// to the journal.
+func (gd *Guard) AddPending(ending journal.Ending) bool {
+	if !gd.journal.Enabled() {
+		return false
+	}
+
+	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
+	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
+	if err != nil && !known {
+		gd.pending.Delete(ending.Grant)
+	}
+	return err == nil
+}
+
+// View implements storage.Rows. It fails if the store was replaced while the gate ran.
+func (gd *Guard) View(ctx context.Context, fn func(storage.Reader) error) error {
+	if gd.replaced.Load() {
+		return ErrStoreReplaced
+	}
+	return gd.Rows.View(ctx, fn)
+}
+
+var errUnverified = errors.New("the gate cannot use its store until it has checked the store for a rollback")
+
+// Update implements storage.Rows. It runs fn only on a verified store, and appends fn's entries to the journal after the
+// commit.
+func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
+	for range 100 { // a growing connection pool raises the generation many times in a row
+		if err := gd.ensureVerified(ctx); err != nil {
+			return err
+		}
+		switch err := gd.updateOnce(ctx, fn); {
+		case errors.Is(err, errRolledBack):
+			gd.invalidations.Add(1)
+		case !errors.Is(err, errUnverified):
+			return err
+		}
+	}
+	return errVerifying
+}
+
+// updateOnce is one attempt of Update. It returns errUnverified or errRolledBack, without running fn, if the store must be
+// verified first.
+func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
+	ifVerified := func(tx storage.Tx) error {
+		if gd.verified.Load() < gd.generation() {
+			return errUnverified
+		}
+		return fn(tx)
+	}
+
+	defer gd.dirty.Store(true)
+	if !gd.journal.Enabled() {
+		return gd.Rows.Update(ctx, ifVerified)
+	}
+
+	// Concurrent updates use different stamps, numbered by slot, so that they do not all wait for one row.
+	slot := gd.stamps.acquireSlot()
+	defer gd.stamps.releaseSlot(slot)
+	var committed *stampedTx
+	err := gd.stamps.update(ctx, slot, func(tx *stampedTx) error {
+		committed = tx
+		return ifVerified(tx)
+	})
+	if err == nil && committed.wroteCustomerData && !gd.readOnly {
+		gd.stamps.recordWrite()
+	}
+
+	if err != nil || len(committed.entries) == 0 {
+		return err
+	}
+
+	if err := gd.journal.Append(committed.entries...); err != nil {
+		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
+		return nil // the update is committed, and its job rows will append the entries
+	}
+
+	gd.mu.Lock()
+	defer gd.mu.Unlock()
+	gd.journaledKeys = append(gd.journaledKeys, committed.jobKeys...)
+	return nil
+}
+
+// internalRows is the store for the guard's own updates. They do not wait for a verification, and add no journal entries.
+type internalRows struct {
+	storage.Rows
+	stamps *stamps
+}
+
+func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
+	// journal.QueueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
+	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
+}
+
+func (gd *Guard) internalStore() rows.Store {
+	s := gd.stamps.store
+	if gd.journal.Enabled() {
+		s.Rows = internalRows{s.Rows, gd.stamps}
+	}
+	return s
+}

@@ -1,0 +1,76 @@
+package rollback
+
+import (
+	"slices"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+)
+
+// A database that was copied with its own tools, such as pg_dump, has the same rows as the original. But other gates run on
+// it. So the store lists its owners: the gates whose jobs may delete files. A gate is known by the id of its journal.
+//
+// An owner adds each gate whose heartbeat it finds in the store. No owner runs on a copy, so nobody adds the copy's gates.
+
+// ownersRow lists the owners of a store.
+type ownersRow struct {
+	Store    string // rows.Gate.StoreID. A restore changes that id, which voids the list in the backup
+	Journals []string
+	Branch   string `cbor:",omitempty"` // see OwnersBranch
+}
+
+// readOwners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
+// gates that have run on the store.
+func readOwners(t *rows.Txn, storeID string) (journals []string, stored bool) {
+	var row ownersRow
+	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
+		return row.Journals, true
+	}
+	return knownJournals(t), false
+}
+
+// knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
+func knownJournals(t *rows.Txn) (ids []string) {
+	const noLimit = 1 << 30
+	for _, heartbeat := range rows.Scan[rows.Raw](t, rows.PrefixHeartbeat, "", noLimit) {
+		ids = append(ids, heartbeat.Key)
+	}
+	return ids
+}
+
+// IsOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
+func IsOwner(t *rows.Txn, storeID, journal string) bool {
+	owners, _ := readOwners(t, storeID)
+	return len(owners) == 0 || slices.Contains(owners, journal)
+}
+
+// OwnersBranch returns the ownership.Claim.Branch of the store's owners. It is empty until a copied database is promoted.
+func OwnersBranch(t *rows.Txn, storeID string) string {
+	var row ownersRow
+	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
+		return row.Branch
+	}
+	return ""
+}
+
+// AddOwners makes owners of the gate with this journal, and of all gates that have run on the store.
+func AddOwners(t *rows.Txn, storeID, journal, branch string) {
+	all := append(knownJournals(t), journal)
+	slices.Sort(all)
+	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: branch})
+}
+
+// mustAddOwners reports whether the gate with this journal is an owner, and the stored list is out of date.
+func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
+	owners, stored := readOwners(t, storeID)
+	upToDate := stored && slices.Equal(owners, knownJournals(t))
+	return !upToDate && IsOwner(t, storeID, journal)
+}
+
+// updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
+func updateOwners(t *rows.Txn, storeID, journal string) {
+	if mustAddOwners(t, storeID, journal) {
+		AddOwners(t, storeID, journal, OwnersBranch(t, storeID))
+	} else if owners, stored := readOwners(t, storeID); !stored {
+		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
+	}
+}

@@ -1,0 +1,350 @@
+package rollback
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file detects a rollback of the store and repairs it (DESIGN.md, "Rollbacks"). A rollback is a loss of committed
+// writes, as after a failover or a restored disk snapshot. It could bring a revoked grant back.
+//
+// Detection uses stamps (stamps.go): counters in the store that each write raises, and that the gate also remembers. If the
+// store has a lower stamp than the gate remembers, it has lost writes.
+//
+// The repair uses the journal: each gate's own file of revocations and deletions, outside the store. The gate records the
+// rollback in the store, and replays its journal. Several gates may share the store, so grants stay paused until every gate
+// that was running has replayed its journal. The code treats a rollback like a restore from a backup, and the fields named
+// "restored" have the time of either.
+
+const (
+	// heartbeatInterval is how often an idle gate writes to its store. The write shows that it could store a revocation.
+	heartbeatInterval = 10 * time.Second
+	// JournalInUse is how long after its gate's last heartbeat a journal counts as in use.
+	JournalInUse = time.Hour
+	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
+	maxLost = 16
+	// showLost is how long holders are shown a lost span.
+	showLost = 90 * 24 * time.Hour
+	// unreadable replaces the id, in History.Waiting, of a journal that could not be replayed completely.
+	unreadable = "unreadable"
+)
+
+// History is the row that records what the store has lost through restores and rollbacks.
+type History struct {
+	Lost    [][2]int64       `cbor:",omitempty"` // spans of time, oldest first
+	Waiting map[string]int64 `cbor:",omitempty"` // by id of a journal that is not yet replayed: the time of the restore
+
+	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
+}
+
+// AddLostSpan adds a span that ends after all others, and merges it with the spans that it overlaps.
+func (r *History) AddLostSpan(from, to int64) {
+	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
+		from = min(from, r.Lost[last][0])
+		to = max(to, r.Lost[last][1])
+		r.Lost = r.Lost[:last]
+	}
+
+	r.Lost = append(r.Lost, [2]int64{from, to})
+	if len(r.Lost) > maxLost {
+		r.Lost[1][0] = r.Lost[0][0]
+		r.Lost = r.Lost[1:]
+	}
+}
+
+// LostAfter returns the start of the first span that was lost later than the restore or rollback at the given time.
+func (r History) LostAfter(restored int64) (from int64, found bool) {
+	for _, span := range r.Lost {
+		if span[1] > restored+1 { // a span ends at most a second after its restore
+			return span[0], true
+		}
+	}
+	return 0, false
+}
+
+// ReadHistory returns what the store has lost so far.
+func ReadHistory(t *rows.Txn) (r History) {
+	t.Get(rows.KeyRollbacks, &r)
+	return r
+}
+
+// waitingSince returns the time of the latest restore for which a journal is not yet replayed, or 0.
+func (r History) waitingSince() (last int64) {
+	for _, since := range r.Waiting {
+		last = max(last, since)
+	}
+	return last
+}
+
+// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
+// may say that a holder has undeleted a file which the store still has in the trash. So nothing is purged from the trash for
+// accounts.KeepDeleted after that time.
+func (r History) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
+
+// LostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's
+// strands. A span does not concern a holder whose places are all newer. A holder without places gets all spans, since the
+// places themselves may have been lost.
+func (r History) LostSpansFor(ownPlaces []rows.Place, now time.Time) (all []vault.Span) {
+	for _, span := range r.Lost {
+		from := time.Unix(span[0], 0).UTC()
+		to := time.Unix(span[1], 0).UTC()
+		concerned := len(ownPlaces) == 0 || slices.ContainsFunc(ownPlaces, func(p rows.Place) bool { return p.Created <= span[1] })
+		if concerned && now.Sub(to) <= showLost {
+			all = append(all, vault.Span{From: from, To: to})
+		}
+	}
+	return all
+}
+
+// Check verifies the store, retries the revocations that the store failed to save, and writes a heartbeat if one is due. An
+// error means that the gate cannot store revocations.
+func (gd *Guard) Check(ctx context.Context) (warnings []string, _ error) {
+	err := gd.withCheckLock(ctx, func() error {
+		if err := gd.verify(ctx); err != nil {
+			return err
+		}
+		if gd.journalWarning != "" {
+			warnings = append(warnings, gd.journalWarning)
+		}
+
+		if err := gd.flushPending(ctx); err != nil {
+			return err
+		}
+
+		// A heartbeat is due after any update (dirty), and otherwise after heartbeatInterval.
+		if !gd.dirty.Load() && gd.now().Sub(gd.lastHeartbeat).Abs() < heartbeatInterval {
+			return nil
+		}
+		return gd.heartbeat(ctx, nil)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
+	}
+
+	if err := gd.journal.LastError(); err != nil {
+		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions: "+err.Error())
+	}
+	return warnings, nil
+}
+
+// verify checks the store for a rollback, and replays the journal if the store may lack entries. It loops until a pass finds
+// nothing to repair. The caller holds checkLock.
+func (gd *Guard) verify(ctx context.Context) error {
+	for {
+		// The generation rises whenever a rollback is suspected: with each new database connection, and with each increment
+		// of invalidations. Requests wait until gd.verified has caught up with it.
+		generation := gd.generation()
+		seen, knownRestore := gd.stamps.snapshot()
+
+		var storeRow rows.Gate
+		var past History
+		var offset int64 // up to which byte the store has this gate's journal
+		var behind bool
+		var stopped map[string]int64 // the gates that have shut down cleanly
+		err := gd.stamps.store.View(ctx, func(t *rows.Txn) error {
+			behind = gd.stamps.storeIsBehind(t, seen)
+			t.Get(rows.KeyGate, &storeRow) // read before rows.KeyRollbacks, which is written together with it
+			t.Get(rows.KeyRollbacks, &past)
+			t.Get(rows.PrefixJournalOffset+gd.journal.ID(), &offset)
+			stopped = stoppedGates(t)
+			gd.stamps.recordHasCustomers(t)
+			if mustAddOwners(t, gd.stamps.storeID, gd.journal.ID()) {
+				gd.dirty.Store(true) // so that a new gate need not wait for heartbeatInterval
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		gd.replaced.Store(storeRow.StoreID() != gd.stamps.storeID)
+		_, awaited := past.Waiting[gd.journal.ID()]
+		switch {
+		case gd.replaced.Load():
+			gd.invalidations.Add(1)
+			return ErrStoreReplaced
+		case behind:
+			gd.invalidations.Add(1)
+			err = gd.recordRollback(ctx, seen, knownRestore)
+		case gd.needsReplay || awaited && gd.journal.Enabled(): // at startup, or after a rollback
+			gd.invalidations.Add(1)
+			err = gd.catchUp(ctx, offset, awaited)
+		default: // the store is up to date
+			gd.stopped = stopped
+			gd.adoptRestoreState(storeRow.Restored, past)
+			gd.verified.Store(generation)
+			return nil
+		}
+
+		if err != nil && !errors.Is(err, errRolledBack) {
+			return fmt.Errorf("cannot replay the revocation journal: %w", err)
+		}
+	}
+}
+
+// adoptRestoreState updates the gate's in-memory state from the store's record of restores.
+func (gd *Guard) adoptRestoreState(restored int64, past History) {
+	if _, knownRestore := gd.stamps.snapshot(); knownRestore != restored {
+		gd.stamps.forget(nil, restored)
+	}
+
+	old := gd.state.Load()
+	state := RestoreState{restored: restored, paused: past.waitingSince()}
+	if state == *old {
+		return
+	}
+
+	gd.state.Store(&state)
+	if state.paused > old.paused {
+		gd.log.Warn("revocation journals are missing: "+
+			"each grant is paused until the journals are replayed or the grant's holder confirms it",
+			"journals", slices.Sorted(maps.Keys(past.Waiting)))
+	}
+}
+
+// recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
+// this gate remembers. knownRestore is the time of the last restore or rollback that this gate knows of.
+func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
+	var storeRow rows.Gate
+	var from int64
+	var firstToNotice bool
+	err := gd.stamps.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		past := History{Waiting: map[string]int64{}}
+		t.Get(rows.KeyRollbacks, &past)
+		if !t.Get(rows.KeyGate, &storeRow) || storeRow.StoreID() != gd.stamps.storeID {
+			return ErrStoreReplaced
+		}
+
+		firstToNotice = storeRow.Restored <= knownRestore // otherwise another gate or a restore has recorded this rollback already
+		if firstToNotice {
+			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
+			from = gd.awaitJournals(t, &past, storeRow.Restored)
+			past.AddLostSpan(from, storeRow.Restored+1)
+			storeRow.Tokens = nil // the lost writes may have ended these secrets
+			t.Put(rows.KeyGate, storeRow)
+		}
+
+		past.Waiting[gd.journal.ID()] = storeRow.Restored
+		t.Put(rows.KeyRollbacks, past)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	gd.stamps.forget(seen, storeRow.Restored)
+	if firstToNotice {
+		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset",
+			"lost_since", time.Unix(from, 0).UTC())
+	}
+	return nil
+}
+
+// awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
+// at which the loss began, at the earliest.
+func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lostSince int64) {
+	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
+	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
+	const noLimit = 1 << 30
+	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", noLimit)
+	if !t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
+		oldest := slices.MinFunc(heartbeats, func(a, b rows.KeyValue[int64]) int { return int(a.Value - b.Value) })
+		lostSince = oldest.Value
+	}
+
+	for _, h := range heartbeats {
+		inUse := lostSince-h.Value <= int64(JournalInUse/time.Second)
+		if inUse && !gd.hasWholeJournal(t, h.Key) {
+			past.Waiting[h.Key] = restored
+		}
+	}
+	return lostSince
+}
+
+// flushPending writes the pending endings: revocations and replacements that are in the journal, but that the store failed
+// to save.
+func (gd *Guard) flushPending(ctx context.Context) error {
+	for name, ending := range gd.pending.Range {
+		if _, err := journal.ReplayEnding(ctx, gd.internalStore(), ending.(journal.Ending)); err != nil {
+			return err
+		}
+		gd.state.Store(new(*gd.state.Load())) // a concurrent request may have read the old row, and must retry
+		gd.pending.Delete(name)
+	}
+	return nil
+}
+
+func (gd *Guard) hasPending() bool {
+	for range gd.pending.Range {
+		return true
+	}
+	return false
+}
+
+// heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. Right after a
+// replay, the caller passes afterReplay to edit the rollbacks row in the same transaction. Otherwise afterReplay is nil.
+func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*History)) error {
+	gd.dirty.Store(false)
+
+	gd.mu.Lock()
+	journaledKeys := gd.journaledKeys // before the size, so that each entry after the stored offset keeps its job
+	gd.mu.Unlock()
+
+	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.
+	// So if nothing is pending and the store has these stamps, it also has every entry up to that size.
+	now := gd.now()
+	size, err := gd.journal.Size()
+	if err != nil {
+		gd.dirty.Store(true)
+		return err
+	}
+	hasPending := gd.hasPending()
+	seen, _ := gd.stamps.snapshot()
+
+	err = gd.internalStore().Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		past := History{Waiting: map[string]int64{}}
+		t.Get(rows.KeyRollbacks, &past)
+		if gd.stamps.storeIsBehind(t, seen) {
+			return errRolledBack
+		}
+
+		_, awaited := past.Waiting[gd.journal.ID()]
+		awaitsReplay := awaited && afterReplay == nil
+		hasAllEntries := !hasPending && !awaitsReplay
+		if afterReplay != nil {
+			afterReplay(&past)
+			t.Put(rows.KeyRollbacks, past)
+		}
+
+		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.LastError() == nil
+		recordStop(t, gd.journal.ID(), now, size, stoppedCleanly)
+		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
+		for _, key := range journaledKeys {
+			t.Delete(key)
+		}
+		updateOwners(t, gd.stamps.storeID, gd.journal.ID())
+		t.Put(rows.PrefixHeartbeat+gd.journal.ID(), now.Unix())
+		if hasAllEntries {
+			t.Put(rows.PrefixJournalOffset+gd.journal.ID(), size)
+		}
+		return nil
+	})
+	if err != nil {
+		gd.dirty.Store(true)
+		return err
+	}
+
+	gd.mu.Lock()
+	defer gd.mu.Unlock()
+	gd.lastHeartbeat = now
+	gd.journaledKeys = gd.journaledKeys[len(journaledKeys):]
+	return nil
+}

@@ -1,0 +1,125 @@
+package rollback
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	_ "github.com/dcann/dcann/internal/testkit" // skips fsync
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// storeWith returns a new store with these rows.
+func storeWith(t *testing.T, content map[string]any) rows.Store {
+	db, err := boltdb.Open(filepath.Join(t.TempDir(), "gate.db"))
+	check(t, err)
+	t.Cleanup(func() { check(t, db.Close()) })
+
+	store := rows.NewStore(db)
+	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
+		for key, row := range content {
+			txn.Put(key, row)
+		}
+		return nil
+	}))
+	return store
+}
+
+func TestMarkerDetectsWrongStore(t *testing.T) {
+	const written = 100_000_000 // the second 100
+	marker := Marker{store: "own", LastWrite: written}
+
+	for name, test := range map[string]struct {
+		marker Marker
+		store  rows.Gate
+		wrong  bool
+	}{
+		"the same store":            {marker, rows.Gate{ID: "own"}, false},
+		"another store":             {marker, rows.Gate{ID: "other"}, true},
+		"nothing was written":       {Marker{store: "own"}, rows.Gate{ID: "other"}, false},
+		"an unknown time":           {Marker{store: "own", LastWrite: UnknownTime}, rows.Gate{ID: "other"}, true},
+		"restored after the write":  {marker, rows.Gate{ID: "other", Restored: 100}, false},
+		"restored before the write": {marker, rows.Gate{ID: "other", Restored: 99}, true},
+		"migrated with the write":   {marker, rows.Gate{ID: "other", Migrated: written}, false},
+		"migrated without it":       {marker, rows.Gate{ID: "other", Migrated: written - 1, Restored: 200}, true},
+		"no file, an empty store":   {Marker{LastWrite: UnknownTime}, rows.Gate{}, true},
+		"no file, a used store":     {Marker{LastWrite: UnknownTime}, rows.Gate{Secret: []byte("used")}, false},
+	} {
+		if got := test.marker.MissingFrom(test.store); got != test.wrong {
+			t.Errorf("%s: MissingFrom is %t, want %t", name, got, test.wrong)
+		}
+	}
+}
+
+func TestLostSpansMerge(t *testing.T) {
+	for from, want := range map[int64][][2]int64{
+		41: {{10, 20}, {30, 40}, {41, 50}},
+		40: {{10, 20}, {30, 50}},
+		25: {{10, 20}, {25, 50}},
+		15: {{10, 50}},
+	} {
+		history := History{Lost: [][2]int64{{10, 20}, {30, 40}}}
+		history.AddLostSpan(from, 50)
+		if !slices.Equal(history.Lost, want) {
+			t.Errorf("with a loss from %d to 50: got %v, want %v", from, history.Lost, want)
+		}
+	}
+}
+
+// A gate that remembers the stamp 5 starts on a store which it shares with another gate.
+func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
+	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
+	for name, test := range map[string]struct {
+		stamp        int64
+		otherIdle    time.Duration    // the age of the other gate's heartbeat
+		stopped      map[string]int64 // the size of its journal, of which the store has 100 bytes
+		lost, paused bool
+	}{
+		"no loss":                     {stamp: 5},
+		"the marker file lags":        {stamp: 6},
+		"the other gate ran":          {stamp: 4, otherIdle: time.Hour, lost: true, paused: true},
+		"it has retired":              {stamp: 4, otherIdle: time.Hour + time.Second, lost: true},
+		"it has stopped cleanly":      {stamp: 4, stopped: map[string]int64{"other": 100}, lost: true},
+		"its last entry is lost, too": {stamp: 4, stopped: map[string]int64{"other": 101}, lost: true, paused: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := slog.New(slog.DiscardHandler)
+			own, err := journal.Open(filepath.Join(t.TempDir(), "revocations"), log)
+			check(t, err)
+			storeRow := rows.Gate{ID: "store"}
+			store := storeWith(t, map[string]any{
+				rows.KeyGate:                       storeRow,
+				stampKey(own.ID(), guardSlot):      test.stamp,
+				rows.PrefixHeartbeat + own.ID():    now.Unix(),
+				rows.PrefixHeartbeat + "other":     now.Add(-test.otherIdle).Unix(),
+				rows.PrefixJournalOffset + "other": 100,
+			})
+
+			noEntries := func(context.Context, rows.Store, io.Reader, map[string]bool) (int, error) { return 0, nil }
+			options := Options{Replay: noEntries, Now: func() time.Time { return now }, Log: log}
+			guard, err := NewGuard(t.Context(), store, options, own, storeRow, Marker{store: "store", stamps: []int64{5}})
+			check(t, err)
+			defer func() { check(t, guard.CloseFiles()) }()
+			guard.stopped = test.stopped
+
+			_, err = guard.Check(t.Context())
+			check(t, err)
+			if got := guard.CurrentState(); (got.restored != 0) != test.lost || (got.paused != 0) != test.paused {
+				t.Errorf("got %+v, want a rollback: %t, and a pause: %t", got, test.lost, test.paused)
+			}
+		})
+	}
+}

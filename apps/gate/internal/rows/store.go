@@ -1,0 +1,293 @@
+package rows
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"log/slog"
+	"slices"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/apps/gate/internal/tasks"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Store gives typed, transactional access to the key-value rows of a storage.Rows. rows.go has the schema.
+type Store struct {
+	Rows  storage.Rows
+	cache *rowCache
+
+	// After a commit, Update starts background work in these queues. Either may be nil.
+	CountQueue  *tasks.Queue // counts file changes for subscribed grants; keyed by a row's key under PrefixUncounted
+	NoticeQueue *tasks.Queue // tells companies that they have new receipts; keyed by company
+}
+
+// NewStore returns a store with an empty cache, and without queues.
+func NewStore(r storage.Rows) Store {
+	return Store{Rows: r, cache: &rowCache{seed: maphash.MakeSeed()}}
+}
+
+// LogTo sets the log for damaged rows, for all copies of s. Call it before the store is used.
+func (s Store) LogTo(log *slog.Logger) { s.cache.log = log }
+
+// LogDamaged logs a row that the caller has found damaged.
+func (s Store) LogDamaged(key string, err error) { s.cache.logDamaged(key, err) }
+
+// Txn is one read-only view or one update. Its errors are sticky: after a storage failure its methods do nothing, and the
+// view or update returns that failure.
+type Txn struct {
+	reader storage.Reader
+	tx     storage.Tx // nil in a view
+	cache  *rowCache
+	err    error
+
+	// Presigned is a receipt that the caller signed before the update, so as to hold the lock for less time. It may be nil.
+	// grants.Receipts.add signs again if another receipt was added to the grant meanwhile.
+	Presigned *grant.Receipt
+
+	Actor    registry.ID   // the client that asked for the update, or empty; it is not notified of its own actions
+	toCount  []string      // keys for Store.CountQueue
+	toNotify []registry.ID // companies for Store.NoticeQueue
+}
+
+// run calls fn. A storage failure takes precedence over fn's error, which may be its consequence.
+func (t *Txn) run(fn func(*Txn) error) error {
+	err := fn(t)
+	if t.err != nil {
+		return t.err
+	}
+	return err
+}
+
+// InTx runs fn within a transaction that the caller has begun. It has no cache, takes no lock and starts no background work.
+func InTx(tx storage.Tx, fn func(*Txn) error) error { return (&Txn{reader: tx, tx: tx}).run(fn) }
+
+// Err returns the storage failure that has ended the transaction, or nil.
+func (t *Txn) Err() error { return t.err }
+
+// Underlying returns the storage's transaction, or nil in a view.
+func (t *Txn) Underlying() storage.Tx { return t.tx }
+
+// Notify asks for a notice to a company after the commit.
+func (t *Txn) Notify(company registry.ID) { t.toNotify = append(t.toNotify, company) }
+
+// View runs fn in a read-only transaction.
+func (s Store) View(ctx context.Context, fn func(*Txn) error) error {
+	return s.Rows.View(ctx, func(r storage.Reader) error { return (&Txn{reader: r, cache: s.cache}).run(fn) })
+}
+
+// Update runs fn in a transaction under a named lock. The name is usually a passport.
+func (s Store) Update(ctx context.Context, lock registry.ID, fn func(*Txn) error) error {
+	var t *Txn
+	err := s.Rows.Update(ctx, func(tx storage.Tx) error {
+		t = &Txn{reader: tx, tx: tx, cache: s.cache}
+		t.Lock(lock)
+		return t.run(fn)
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, key := range t.toCount {
+		s.CountQueue.Trigger(key)
+	}
+	for _, company := range t.toNotify {
+		s.NoticeQueue.Trigger(string(company))
+	}
+	return nil
+}
+
+// Read reads one row.
+func (s Store) Read(ctx context.Context, key string, v any) (found bool, err error) {
+	err = s.View(ctx, func(t *Txn) error {
+		found = t.Get(key, v)
+		return nil
+	})
+	return found, err
+}
+
+// Lock takes a further lock, until the update ends.
+func (t *Txn) Lock(name registry.ID) {
+	if t.err == nil {
+		t.err = t.tx.Lock(string(name))
+	}
+}
+
+// Get decodes a row into v, and reports whether the row exists.
+func (t *Txn) Get(key string, v any) bool {
+	value, ok := t.Bytes(key)
+	return ok && t.Decode(key, value, v)
+}
+
+// Bytes returns a row without decoding it, and reports whether the row exists.
+func (t *Txn) Bytes(key string) ([]byte, bool) {
+	if t.err != nil || len(key) > storage.MaxKey {
+		return nil, false
+	}
+	value, err := t.reader.Get(key)
+	if err != nil && !errors.Is(err, storage.ErrNotFound) {
+		t.err = err
+	}
+	return value, err == nil
+}
+
+// Decode decodes a row into v. A damaged row fails the transaction, unless v has a FailClosed method. That method replaces v
+// with a value that allows nothing, such as a revoked grant, and the transaction continues.
+func (t *Txn) Decode(key string, value []byte, v any) bool {
+	err := DecodeRow(key, value, v)
+	if row, ok := v.(failsClosed); ok && err != nil {
+		t.cache.logDamaged(key, err)
+		row.FailClosed()
+	} else if err != nil && t.err == nil {
+		t.err = fmt.Errorf("a row of the store with the key prefix %.2s is damaged: %w", key, err)
+	}
+	return t.err == nil
+}
+
+// Put encodes v, and stores it.
+func (t *Txn) Put(key string, v any) {
+	if t.err != nil {
+		return
+	}
+
+	value, err := encodeRow(key, v)
+	if err != nil {
+		t.err = err
+		return
+	}
+	t.err = t.tx.Put(key, value)
+}
+
+// Delete removes a row, if it exists.
+func (t *Txn) Delete(key string) {
+	if t.err == nil {
+		t.err = t.tx.Delete(key)
+	}
+}
+
+// DeleteBatch deletes up to PageSize rows with a prefix, and reports whether there were any.
+func (t *Txn) DeleteBatch(prefix string) bool {
+	batch := Scan[Raw](t, prefix, "", PageSize)
+	for _, e := range batch {
+		t.Delete(prefix + e.Key)
+	}
+	return len(batch) > 0
+}
+
+// KeyValue is a scanned row. Its key is relative to the scanned prefix.
+type KeyValue[V any] struct {
+	Key   string
+	Value V
+}
+
+// Scan returns at most n rows with the prefix, starting after the key prefix + after.
+func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
+	return ScanBelow[V](t, prefix, after, "", n)
+}
+
+// ScanBelow is like Scan, but stops before the key prefix + end, unless end is empty.
+func ScanBelow[V any](t *Txn, prefix, after, end string, n int) (all []KeyValue[V]) {
+	if t.err != nil {
+		return nil
+	}
+	if after != "" {
+		after = prefix + after
+	}
+
+	err := t.reader.Scan(prefix, after, func(key string, value []byte) bool {
+		if end != "" && key[len(prefix):] >= end {
+			return false
+		}
+		all = append(all, KeyValue[V]{Key: key[len(prefix):]})
+		return t.Decode(key, value, &all[len(all)-1].Value) && len(all) < n
+	})
+
+	t.err = errors.Join(t.err, err)
+	if t.err != nil {
+		return nil
+	}
+	return all
+}
+
+// Raw is the type for a row that is not to be decoded.
+type Raw = cbor.RawMessage
+
+// PageSize is the number of rows that are read or changed at once.
+const PageSize = 1000
+
+// Each calls fn for every row with the prefix, and stops at the first error. fn runs outside any view, so it may use the
+// store.
+func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
+	for after := ""; ; {
+		var batch []KeyValue[V]
+		err := s.View(ctx, func(t *Txn) error {
+			batch = Scan[V](t, prefix, after, PageSize)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		for _, e := range batch {
+			if err := fn(e.Key, e.Value); err != nil {
+				return err
+			}
+			after = e.Key
+		}
+		if len(batch) < PageSize {
+			return nil
+		}
+	}
+}
+
+// ErrStopIteration is returned by a callback to end a loop over rows, journal entries or blobs early.
+var ErrStopIteration = errors.New("enough")
+
+// IgnoreStop turns ErrStopIteration into nil.
+func IgnoreStop(err error) error {
+	if err == ErrStopIteration {
+		return nil
+	}
+	return err
+}
+
+// EachReadable is like Each, but skips damaged rows, so that one of them cannot block the work on the others.
+func EachReadable[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
+	return Each(ctx, s, prefix, func(key string, value Raw) error {
+		var v V
+		if cbor.Unmarshal(value, &v) != nil {
+			return nil
+		}
+		return fn(key, v)
+	})
+}
+
+// HasRows reports whether any row has the prefix.
+func (s Store) HasRows(ctx context.Context, prefix string) (found bool, _ error) {
+	err := s.View(ctx, func(t *Txn) error {
+		found = len(Scan[Raw](t, prefix, "", 1)) > 0
+		return nil
+	})
+	return found, err
+}
+
+// DeleteAll deletes rows in the order of keys, PageSize in each transaction.
+func (s Store) DeleteAll(ctx context.Context, keys []string) error {
+	for batch := range slices.Chunk(keys, PageSize) {
+		const lock = PrefixStripped // the rows belong to no single passport
+		err := s.Update(ctx, lock, func(t *Txn) error {
+			for _, key := range batch {
+				t.Delete(key)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

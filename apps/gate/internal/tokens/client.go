@@ -1,0 +1,161 @@
+package tokens
+
+import (
+	"context"
+	"crypto/sha256"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file authenticates the requests that carry an access token. tokens.go issues the tokens.
+//
+// A client gets a token by signing with a key from its registry record. Each request checks that the record still lists that
+// key, using a proof from the registry. The client's account, its row in the store that all gates of the provider share, has
+// the newest keys that any of these gates has seen proved, and the record's version (Seq).
+
+// KeepKeys is how long the last proof of a client's keys lets it revoke and list, while its registry is unreachable.
+const KeepKeys = 24 * time.Hour
+
+// Caller is the sender of a request, before authentication.
+type Caller struct {
+	Authorization string // the Authorization header
+	From          limit.Source
+}
+
+// Client is a holder or a grantee with a valid token.
+type Client struct {
+	*parties.Resolved // its registry record
+	Token             Bearer
+	Account           rows.Account
+	Holder            bool // false for a grantee
+}
+
+// Freshness says how recent the registry's proof of a client's keys must be (apps/DESIGN.md, section 7).
+type Freshness int
+
+const (
+	LastProof   Freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys (a day) old
+	RecentProof                  // for a holder's own data: a proof of at most parties.MaxProofAge
+	NewProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
+)
+
+var errUnknownToken = grant.Errorf(vault.Unauthorised,
+	"this vault did not issue the token, or has replaced its secret since: get a new one")
+
+var errJWTAsToken = grant.Errorf(vault.Unauthorised,
+	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, WhatANameIs)
+
+// Open verifies the token in an Authorization header. The error is grants.ErrNoToken if the header has none.
+func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, error) {
+	scheme, token, _ := strings.Cut(authorization, " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return Bearer{}, grants.ErrNoToken
+	}
+
+	if strings.Count(token, ".") == 2 {
+		return Bearer{}, errJWTAsToken
+	}
+	raw, err := jws.DecodeBase64(strings.TrimSpace(token))
+	if err != nil || len(raw) < sha256.Size {
+		return Bearer{}, errUnknownToken
+	}
+	sum := raw[:sha256.Size]
+	text := raw[sha256.Size:]
+	parts := strings.SplitN(string(text), " ", 4)
+	if len(parts) != 4 {
+		return Bearer{}, errUnknownToken
+	}
+
+	b := Bearer{Scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), Key: jws.Multikey(parts[2])}
+	b.Expires, _ = strconv.ParseInt(parts[3], 10, 64)
+	if tk.Now().Unix() >= b.Expires {
+		return Bearer{}, grant.Errorf(vault.Unauthorised, "the token has expired: get a new one")
+	}
+
+	valid, err := tk.Secrets.verify(ctx, text, sum)
+	if err != nil {
+		return Bearer{}, err
+	}
+	if !valid {
+		return Bearer{}, errUnknownToken
+	}
+	return b, nil
+}
+
+// Client authenticates a request whose token has one of the scopes.
+func (tk *Service) Client(ctx context.Context, c Caller, need Freshness, scopes ...vault.Scope) (*Client, error) {
+	b, err := tk.Open(ctx, c.Authorization)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(scopes, b.Scope) {
+		return nil, grant.Errorf(vault.WrongScope, "this request needs a token with one of the scopes %v", scopes)
+	}
+	return tk.Verify(ctx, c.From, need, b)
+}
+
+// Verify checks that the client's record still lists the key with which the token was obtained.
+func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness, b Bearer) (who *Client, err error) {
+	who = &Client{Token: b, Holder: b.Scope == vault.ScopeHolder}
+	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(b.client), &who.Account); err != nil {
+		return nil, err
+	}
+
+	// Get the record. It must not be older than the version that any gate has stored in the account.
+	if need == NewProof && tk.Parties.MayLookUp(from) {
+		who.Resolved = tk.Parties.GetFresh(ctx, b.client)
+	}
+	if who.Resolved == nil || who.OlderThan(who.Account) {
+		who.Resolved = tk.Parties.GetAtLeast(ctx, b.client, who.Account)
+	}
+
+	keys := who.WithMaxAge(parties.MaxProofAge, tk.Now())
+	err = parties.RequireProved(keys)
+	if need == LastProof {
+		keys, err = lastKeys(who.Resolved, who.Account, tk.Now())
+	}
+
+	// A holder signs in with an authentication key, and a company with a signing key.
+	use := registry.UseSign
+	if who.Holder {
+		use = registry.UseAuth
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case keys.Record == nil && who.Holder:
+		return nil, grant.Errorf(grant.PassportInactive, "the passport was deactivated or erased")
+	case keys.Record == nil:
+		return nil, grant.Errorf(grant.GranteeInactive, "the organisation was deactivated")
+	case !keys.Lists(b.Key, use):
+		return nil, grant.Errorf(grant.KeyGone, "%s has retired or removed the key used to obtain this token", b.client)
+	}
+	return who, nil
+}
+
+// lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys. It falls back to the keys in
+// the account if this gate's own record is unproved or older.
+func lastKeys(p *parties.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
+	keys := p.WithMaxAge(KeepKeys, now)
+	err := parties.RequireProved(keys)
+
+	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
+	if storedIsRecent && (err != nil || p.OlderThan(a)) {
+		if a.Keys == nil { // the record was deactivated or erased
+			return grant.Party{}, nil
+		}
+		return grant.Party{Record: &registry.Record{Keys: a.Keys}}, nil
+	}
+	return keys, err
+}

@@ -1,0 +1,50 @@
+package tokens
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// FuzzBearer checks that no Authorization header yields a token other than the one that the gate has issued.
+func FuzzBearer(f *testing.F) {
+	db, err := boltdb.Open(filepath.Join(f.TempDir(), "rows"))
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Cleanup(func() { db.Close() })
+
+	secret := []byte("secret")
+	row := rows.Gate{Tokens: []rows.TokenSecret{{Key: secret}}}
+	s := rows.NewStore(db)
+	now := func() time.Time { return time.Unix(1, 0) }
+	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now}, new(journal.File), row, rollback.Marker{})
+	if err != nil {
+		f.Fatal(err)
+	}
+
+	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(parties.Provider), Now: now}}
+	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
+		t.Put(rows.KeyGate, row)
+		return nil
+	})
+	if err != nil {
+		f.Fatal(err)
+	}
+
+	// The token expires at second 2, and the clock stands at second 1.
+	sealed := Bearer{vault.ScopeHolder, "did", "key", 2}
+	f.Add("bearer  " + sealed.Seal(secret))
+	f.Fuzz(func(t *testing.T, header string) {
+		if got, err := tk.Open(t.Context(), header); err == nil && got != sealed {
+			t.Errorf("header %q: got the token %+v, want %+v or an error", header, got, sealed)
+		}
+	})
+}

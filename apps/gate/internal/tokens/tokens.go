@@ -1,0 +1,246 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Service issues the gate's OAuth access tokens, and authenticates the requests that carry them.
+//
+// A client asks for a token with an assertion: a short-lived JWT, signed with one of the keys in the client's registry
+// record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
+type Service struct {
+	Store   rows.Store
+	Parties *parties.Resolver
+	Access  *grants.Checker
+	Now     func() time.Time
+	Secrets *Secrets
+	Guard   *rollback.Guard
+}
+
+// errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
+// the grant exists.
+var errNotGrantee = grant.Errorf(vault.Unauthorised,
+	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", WhatANameIs)
+
+// Request is a request for a token. Its assertion is well formed, but its signature is not yet checked.
+type Request struct {
+	Scope     vault.Scope
+	Assertion *grant.Assertion
+	Issuer    string
+	From      limit.Source
+	GrantText string // optional and unchecked: the grant that the client has stored, for lostEnding
+}
+
+// Issue authenticates the client, and returns its token.
+func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, err error) {
+	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Life / time.Second)}
+	b := Bearer{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Life).Unix()}
+
+	if name, ok := b.Grant(); ok {
+		b.Key, err = tk.forGrant(ctx, name, req, &answer)
+	} else {
+		b.Key, err = tk.authenticate(ctx, req.From, req.Assertion, req.Scope)
+	}
+	if err != nil {
+		return vault.Token{}, err
+	}
+
+	secret, err := tk.Secrets.Signing(ctx)
+	if err != nil {
+		return vault.Token{}, err
+	}
+	answer.AccessToken = b.Seal(secret) // encodes b, and adds an HMAC
+	return answer, nil
+}
+
+// forGrant authenticates the grantee of a grant, and adds to answer what the grant allows now.
+func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, answer *vault.Token) (jws.Multikey, error) {
+	var row rows.Grant
+	var signed rows.GrantTexts
+	var isLost bool
+	err := tk.Store.View(ctx, func(t *rows.Txn) error {
+		isGrantee := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.Assertion.Client
+		if isGrantee && t.Get(rows.PrefixGrantTexts+string(name), &signed) {
+			return nil
+		}
+
+		row.Deposit, isLost = lostEnding(t, name, req.GrantText, req.Assertion.Client)
+		if !isLost {
+			return errNotGrantee
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+
+	key, err := tk.authenticate(ctx, req.From, req.Assertion, vault.ScopeOf(name))
+	if err != nil {
+		return "", err
+	}
+
+	if isLost {
+		return "", grant.CheckScope(&row.Content, &grant.Facts{Deposit: row.Deposit})
+	}
+
+	const noAction = "" // makes Authorize check only that the grant is valid
+
+	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
+	// The row of an erased holder's grant has no paths either, and Authorize reports how it has ended.
+	if len(row.Content.Paths) == 0 {
+		noPath := func([]string) string { return "" }
+		if _, err := tk.Access.Authorize(ctx, name, key, noAction, noPath); err != nil {
+			return "", err
+		}
+		answer.Grant = signed.Grant
+		return key, nil
+	}
+
+	// List the strands that the grant allows now. The request fails only if it allows none.
+	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
+	if len(row.Content.Shapes) > 0 || len(row.Content.Class) > 1 {
+		detail.Classes = map[string][]string{} // tell the client which classes of data each location has
+	}
+	var refusal error
+	for _, path := range row.Content.Paths {
+		thisPath := func([]string) string { return path }
+		a, err := tk.Access.Authorize(ctx, name, key, noAction, thisPath)
+		if err != nil {
+			refusal = cmp.Or(refusal, err)
+			continue
+		}
+
+		location := req.Issuer + path + "/"
+		detail.Locations = append(detail.Locations, location)
+		for _, s := range a.Facts.Strands {
+			if detail.Classes != nil && s.In(a.Facts.Holder.Record) {
+				detail.Classes[location] = s.Class
+			}
+		}
+	}
+
+	if detail.Locations == nil {
+		return "", refusal
+	}
+	answer.Grant = signed.Grant
+	answer.Details = []vault.Detail{detail}
+	return key, nil
+}
+
+// authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.
+func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
+	scope vault.Scope) (jws.Multikey, error) {
+	var known rows.Account
+	found, err := tk.Store.Read(ctx, rows.PrefixAccount+string(a.Client), &known)
+	if err != nil {
+		return "", err
+	}
+
+	use := registry.UseSign
+	if scope == vault.ScopeHolder {
+		use = registry.UseAuth
+	}
+
+	// verify checks the assertion against the newest known keys: those in the registry record p, or those that the client's
+	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
+	// the same with and without an account. Only a record with an account can be missing, so that error is left out.
+	verify := func(p *parties.Resolved) (jws.Multikey, error) {
+		keys, err := lastKeys(p, known, tk.Now())
+		if err != nil {
+			return "", err
+		}
+		key, err := a.Verify(keys.Record, use)
+		if unproved := parties.RequireProved(p.WithMaxAge(KeepKeys, tk.Now())); err != nil && unproved != nil && !p.Missing {
+			return "", unproved
+		}
+		return key, err
+	}
+
+	// A company with an account is first checked against the cached record. A holder's record is always fetched anew. After
+	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
+	// at once.
+	if found && scope != vault.ScopeHolder {
+		if key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known)); err == nil {
+			return key, tk.spend(ctx, a)
+		}
+	}
+
+	// Ask the registry, if the client's network address has not exceeded its rate limit for such lookups.
+	wait := tk.Parties.TakeLookup(from)
+	if wait == 0 {
+		key, err := verify(tk.Parties.GetFresh(ctx, a.Client))
+		if err != nil {
+			return "", notAuthenticated(err, scope)
+		}
+		return key, tk.spend(ctx, a)
+	}
+
+	// The address has used up its lookups, so only the cached record of a client with an account can help.
+	failure := error(grant.KeyGone)
+	if found {
+		key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known))
+		if err == nil {
+			return key, tk.spend(ctx, a)
+		}
+		failure = err
+	}
+	if strings.HasPrefix(string(scope), vault.ScopePrefix) { // a rate-limit error would reveal that the grant exists
+		return "", notAuthenticated(failure, scope)
+	}
+	return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address: try again later",
+		RetryAfter: wait}
+}
+
+// notAuthenticated returns the error for a client whose assertion could not be verified.
+func notAuthenticated(err error, scope vault.Scope) error {
+	_, isGrant := Bearer{Scope: scope}.Grant()
+	switch {
+	case isGrant && errors.Is(err, parties.ErrUnknownLog):
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: parties.ErrUnknownLog.RetryAfter,
+			Detail: parties.ErrUnknownLog.Detail}
+	case isGrant && vault.Temporary(err):
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
+			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}
+	case isGrant:
+		return errNotGrantee
+	case errors.Is(err, grant.KeyGone) || grant.ReasonOf(err) == "":
+		return grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
+	}
+	return err
+}
+
+// spend marks an assertion as used, so that no gate of the provider accepts it again.
+func (tk *Service) spend(ctx context.Context, a *grant.Assertion) error {
+	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
+	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
+
+	return tk.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
+		if a.Issued.Unix() < tk.Guard.LastRestore() { // the store may have lost the record of its use
+			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
+				"sign a new one; the time here is %s",
+				tk.Now().UTC().Format(time.RFC3339))
+		}
+
+		if t.Get(key, new(int64)) {
+			return grant.Errorf(vault.Unauthorised,
+				"the client assertion was used before: make one with a new jti for each token")
+		}
+		t.Put(key, a.Until.Unix())
+		return nil
+	})
+}

@@ -1,0 +1,329 @@
+package trash
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Bin keeps deleted places (the strands' folders), and deleted or overwritten files, for accounts.KeepDeleted. The holder can
+// undelete them in that time. Then a scheduled job purges them.
+//
+// An account has two totals for its quota: Live without the trash, and Held with it.
+//
+// Deletes and undeletes also go into the journal, a file outside the store that is replayed if the store loses writes. Each
+// journal entry gets the next value of a counter in the holder's account, about the time in microseconds. The place or file
+// keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
+type Bin struct {
+	Store rows.Store
+	Now   func() time.Time
+
+	Provider *parties.Provider // has the registry's time; nil in a replay, which calls no Purge
+
+	ByInvitation bool // a new customer needs an invitation from the provider
+}
+
+// keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for Undelete.
+func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
+	now := tr.Now()
+	id = rows.TimeKey(now) + rows.RandomName()[:8]
+	key := string(p.Holder) + "/" + id
+	if tr.Provider != nil {
+		now = tr.Provider.LatestNow()
+	}
+	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
+	t.Schedule(now.Add(accounts.KeepDeleted), rows.JobPurge, key)
+	return id
+}
+
+// Replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
+// deletion into the journal. heldChange is added to the account's Held total: a new upload adds to it, while a move to or
+// from the trash does not.
+func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
+	var counter int64
+	if p := (rows.Place{}); f == nil && t.Get(rows.PrefixPlace+at.Path, &p) {
+		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
+		if old := t.File(at); old != nil {
+			entry.Version = old.Blob
+		}
+		counter = journal.RecordEntry(t, at.Holder, tr.Now(), entry)
+	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
+		f.Counter = journal.NextCounter(t, at.Holder, tr.Now())
+	}
+
+	tr.Swap(t, at, f, heldChange, counter)
+}
+
+// Swap is like Replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
+// version in the trash.
+func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
+	var p rows.Place
+	var change rows.Usage
+	t.Get(rows.PrefixPlace+at.Path, &p)
+
+	if old := t.File(at); old != nil {
+		old.Act = max(old.Act, counter)
+		id := tr.keep(t, p, at.Name, *old)
+		key = rows.PrefixTrash + string(p.Holder) + "/" + id
+		change.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
+	}
+
+	if f == nil {
+		t.Delete(rows.PrefixFile + at.Route())
+	} else {
+		t.Put(rows.PrefixFile+at.Route(), f)
+		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
+	}
+
+	accounts.AddPlaceUsage(t, p, change, heldChange)
+	t.MarkChange(at) // for the companies that subscribe to changes
+	return key
+}
+
+// DeletePlace moves a place into the trash, and stores its row.
+func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place) {
+	a := t.Account(p.Holder)
+	a.Live.Add(-1, p.Usage)
+	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
+	p.Frozen = false // the deletion ends a move to another vault
+	t.PutAccount(p.Holder, a)
+	t.Put(rows.PrefixPlace+p.Path, p)
+	accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
+}
+
+// MarkRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
+func MarkRemoved(t *rows.Txn, holder registry.ID) {
+	if a := t.Account(holder); a.Customer && a.Live.Places == 0 {
+		a.Removed = true
+		t.PutAccount(holder, a)
+	}
+}
+
+// UndeletePlace takes a place out of the trash, and stores its row.
+func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
+	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
+	a := t.Account(p.Holder)
+	a.Live.Add(1, p.Usage)
+	p.Deleted = ""
+	a.Removed = false
+	t.PutAccount(p.Holder, a)
+	t.Put(rows.PrefixPlace+p.Path, p)
+
+	const away = false // with a place, the holder is a customer again
+	accounts.SetAway(t, p.Holder, away, time.UnixMicro(p.Act))
+}
+
+// List returns a page of a holder's trash.
+func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
+	var l vault.DeletedList
+	err := tr.Store.View(ctx, func(t *rows.Txn) error {
+		holdStart := rollback.ReadHistory(t).PurgeHoldStart() // after lost writes, each item's time in the trash starts anew
+		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
+			d := e.Value
+			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
+				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(accounts.KeepDeleted)}
+			if d.Name != "" {
+				item.SHA256 = hex.EncodeToString(d.File.SHA256)
+				item.Stored = time.Unix(d.File.Modified, 0).UTC()
+			}
+
+			l.Items = append(l.Items, item)
+			if i == rows.PageSize-1 {
+				l.Next = e.Key
+			}
+		}
+		return nil
+	})
+	return l, err
+}
+
+// Undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
+func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
+	if a.Blocked {
+		return rows.ErrBlocked
+	}
+	if a.Removed && tr.ByInvitation {
+		return accounts.ErrRemoved
+	}
+
+	return tr.Store.Update(ctx, holder, func(t *rows.Txn) error {
+		var d rows.TrashItem
+		var p rows.Place
+		key := rows.PrefixTrash + string(holder) + "/" + id
+		if !t.Get(key, &d) || !t.Get(rows.PrefixPlace+d.Path, &p) || p.Holder != holder {
+			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
+		}
+
+		t.Delete(key)
+		if d.Name == "" {
+			p.Act = journal.RecordEntry(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
+			tr.UndeletePlace(t, p)
+			return nil
+		}
+
+		if p.Frozen {
+			return rows.ErrMoving
+		}
+		at := rows.Target{Holder: holder, Path: d.Path, Name: d.Name}
+		if err := t.CheckFolders(at); err != nil {
+			return err
+		}
+
+		entry := journal.NewEntry(p, journal.EntryUndelete, d.Name)
+		entry.Version = d.File.Blob
+		d.File.Act = journal.RecordEntry(t, holder, tr.Now(), entry)
+		tr.Replace(t, at, &d.File, rows.Usage{})
+		return nil
+	})
+}
+
+// ErrPurgeOnHold says that nothing may be purged now: see Bin.Purge.
+var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
+
+// Purge permanently removes an item from the trash. key is passport + "/" + id. requested says that somebody asked for the
+// purge; otherwise the item's time is up. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal
+// is not yet replayed, because that journal may undelete the item.
+//
+// Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the
+// newest one left, so a replay must not remove it.
+func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
+	passport, _, _ := strings.Cut(key, "/")
+	holder := registry.ID(passport)
+	for {
+		var done bool
+		err := tr.Store.Update(ctx, holder, func(t *rows.Txn) (err error) {
+			done, err = tr.purgeBatch(t, holder, key, requested)
+			return err
+		})
+		if done || err != nil {
+			return err
+		}
+	}
+}
+
+// PurgeAll purges what a customer has deleted so far, at the provider's request.
+func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
+	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
+	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
+	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.Raw) error {
+		if id >= began {
+			return nil
+		}
+		const onRequest = true // as opposed to expiry
+		return tr.Purge(ctx, string(passport)+"/"+id, onRequest)
+	})
+	if errors.Is(err, ErrPurgeOnHold) {
+		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
+			"because the gate's store was rolled back and may list files as deleted that the customer has restored. "+
+			"Replay the missing journal or wait four days; to make room now, raise the quota")
+	}
+	return err
+}
+
+// purgeBatch is one transaction of Purge. It reports whether the item is gone: a large place takes several.
+func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
+	var d rows.TrashItem
+	if !t.Get(rows.PrefixTrash+key, &d) {
+		return true, nil
+	}
+	holdStart := rollback.ReadHistory(t).PurgeHoldStart()
+	if holdStart != 0 && tr.Provider.EarliestNow().Before(time.Unix(holdStart, 0).Add(accounts.KeepDeleted)) {
+		return false, ErrPurgeOnHold
+	}
+
+	var p rows.Place
+	ownsPlace := t.Get(rows.PrefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	if d.Name != "" {
+		tr.DropFile(t, holder, d.File)
+	} else if ownsPlace {
+		if gone := tr.DropPlace(t, p); !gone {
+			return false, nil
+		}
+	}
+
+	if ownsPlace && requested {
+		entry := journal.NewEntry(p, journal.EntryPurge, d.Name)
+		entry.Version = d.File.Blob
+		journal.RecordEntry(t, holder, tr.Now(), entry)
+	}
+	t.Delete(rows.PrefixTrash + key)
+	return true, nil
+}
+
+// DropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
+func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
+	a := t.Account(holder)
+	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
+	t.PutAccount(holder, a)
+	t.Schedule(rows.AtOnce, rows.JobDeleteBlob, f.Blob)
+}
+
+// DropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
+// true.
+func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
+	// First delete the rows that number the files' versions. If more are left, continue with the next batch.
+	revisionKeys := rows.PrefixRevision + p.Path + " "
+	found := t.DeleteBatch(revisionKeys)
+	if found && len(rows.Scan[rows.Raw](t, revisionKeys, "", 1)) > 0 {
+		return false
+	}
+
+	batch := rows.Scan[rows.File](t, rows.PrefixFile+p.Path+"/", "", rows.PageSize)
+	var dropped, change rows.Usage
+	for _, e := range batch {
+		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
+		t.Schedule(rows.AtOnce, rows.JobDeleteBlob, e.Value.Blob)
+		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
+	}
+
+	done = len(batch) < rows.PageSize
+	if done {
+		dropped.Places = 1
+	}
+
+	change.Add(-1, dropped)
+	accounts.AddPlaceUsage(t, p, change, change)
+	if !done {
+		return false
+	}
+
+	for _, s := range p.Strands {
+		t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
+	}
+	if folder := t.Folder(p.Path); folder != p.Path {
+		t.Delete(rows.PrefixFolder + p.Path)
+		t.Delete(rows.PrefixFolderPath + folder)
+	}
+	t.Delete(rows.PrefixHolderPlace + string(p.Holder) + "/" + p.Path)
+	t.Delete(rows.PrefixUnaccepted + string(p.Holder) + "/" + p.Path)
+	t.Delete(rows.PrefixFolderSeen + p.Path)
+	t.Delete(rows.PrefixPlace + p.Path)
+	return true
+}
+
+// HasDeleted reports whether the trash has a file of the place.
+func HasDeleted(t *rows.Txn, p rows.Place) bool {
+	for after := ""; ; {
+		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(p.Holder)+"/", after, rows.PageSize)
+		for _, e := range batch {
+			after = e.Key
+			if e.Value.Path == p.Path {
+				return true
+			}
+		}
+		if len(batch) < rows.PageSize {
+			return false
+		}
+	}
+}

@@ -1,0 +1,239 @@
+package gate_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const (
+	oldURL   = "https://old.example/"
+	newURL   = "https://new.example/"
+	otherURL = "https://dav.example/"
+)
+
+// movingVault has a gate that all three hosts lead to, and a grant.
+type movingVault struct {
+	*scene
+	given *grant.Grant
+}
+
+func newMovingVault(t *testing.T, endpoint string) *movingVault {
+	s := &movingVault{scene: sceneIn(gatetest.Public(t), nil)}
+	s.given = s.giveGrant(nil)
+	for _, host := range []string{"old.example", "new.example", "dav.example"} {
+		s.Site(host, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat)) // clients set their clocks by it
+			s.vault.Gate.ServeHTTP(w, r)
+		}))
+	}
+
+	s.list(endpoint)
+	s.noError(s.readAt(endpoint))
+	return s
+}
+
+func endpointsAt(urls ...string) (endpoints []registry.Endpoint) {
+	for _, u := range urls {
+		endpoints = append(endpoints, registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: u})
+	}
+	return endpoints
+}
+
+// list publishes the provider's endpoints. The gate's cached record stays.
+func (s *movingVault) list(urls ...string) {
+	time.Sleep(time.Second) // virtual
+	s.vault.Endpoints = endpointsAt(urls...)
+	s.vault.Update()
+}
+
+// sessionAt is the session of a client in whose record endpoint is the first. It checks the issuer and the token's locations.
+func (s *movingVault) sessionAt(endpoint string) (*vault.Session, error) {
+	g, err := vault.Discover(s.Context(), s.vault.ID, &registry.Record{Endpoints: endpointsAt(endpoint)}, s.Transport)
+	if err != nil {
+		return nil, err
+	}
+	return g.As(s.shop.Signer, vault.ScopeOf(s.given.Name)), nil
+}
+
+func (s *movingVault) readAt(endpoint string) error {
+	session, err := s.sessionAt(endpoint)
+	if err != nil {
+		return err
+	}
+	return s.read(session)
+}
+
+// tokenStatus asks for a token without discovery.
+func (s *movingVault) tokenStatus(endpoint, audience string) int {
+	form := url.Values{
+		"grant_type":            {"client_credentials"},
+		"scope":                 {string(vault.ScopeOf(s.given.Name))},
+		"client_assertion_type": {vault.AssertionType},
+		"client_assertion":      {must(grant.Assert(s.shop.Signer, audience, s.Now()))},
+	}
+	answer := must((&http.Client{Transport: s.Transport}).PostForm(endpoint+vault.PathToken, form))
+	defer answer.Body.Close()
+	return answer.StatusCode
+}
+
+func TestNewURLRefusesNobody(t *testing.T) {
+	moves := map[string]struct{ from, to string }{
+		"another host":   {oldURL, newURL},
+		"another path":   {oldURL + "a/", oldURL + "b/"},
+		"a longer path":  {oldURL, oldURL + "v2/"},
+		"a shorter path": {oldURL + "v1/", oldURL},
+	}
+
+	// Each of these can be the first request that tells a gate of the move.
+	firstRequests := map[string]func(*movingVault, string){
+		"metadata": func(s *movingVault, to string) { s.noError(s.readAt(to)) },
+		"token":    func(s *movingVault, to string) { s.equal("status", s.tokenStatus(to, to), http.StatusOK) },
+		"data with a sibling's token": func(s *movingVault, to string) {
+			unaware := s.vault.Gate
+			s.vault.Gate = s.vault.Sibling()
+			session := must(s.sessionAt(to))
+			s.noError(s.read(session))
+			s.vault.Gate = unaware
+			s.noError(s.read(session))
+		},
+	}
+
+	for name, move := range moves {
+		for request, send := range firstRequests {
+			t.Run(name+"/"+request, func(t *testing.T) {
+				gatetest.Bubble(t, func(t *testing.T) {
+					s := newMovingVault(t, move.from)
+					s.list(move.to, move.from)
+					send(s, move.to)
+					s.noError(s.readAt(move.to))
+					s.noError(s.readAt(move.from))
+				})
+			})
+		}
+	}
+}
+
+func TestFormerURLEnds(t *testing.T) {
+	endings := map[string]func(*movingVault){
+		"after a day":        func(s *movingVault) { s.Pass(2 * time.Hour) },
+		"when it is removed": func(s *movingVault) { s.list(newURL) },
+		"at the next move":   func(s *movingVault) { s.list(otherURL, newURL, oldURL) },
+		"for good": func(s *movingVault) {
+			s.list(newURL)
+			s.list(newURL, oldURL)
+		},
+	}
+	for name, end := range endings {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newMovingVault(t, oldURL)
+				s.list(newURL, oldURL)
+				s.Pass(23 * time.Hour)
+				s.list(newURL, otherURL, oldURL) // does not begin the day anew
+				s.noError(s.readAt(oldURL))
+
+				end(s)
+				s.Refresh()
+				s.wantReason(vault.WrongGate, s.readAt(oldURL))
+				s.equal("status", s.tokenStatus(oldURL, oldURL), http.StatusUnauthorized)
+			})
+		})
+	}
+}
+
+func TestAssertionForAnotherListedURLIsRefused(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newMovingVault(t, oldURL)
+		s.list(newURL, otherURL, oldURL)
+		for _, endpoint := range []string{newURL, otherURL, oldURL} {
+			s.equal("status at "+endpoint, s.tokenStatus(endpoint, otherURL), http.StatusUnauthorized)
+		}
+		s.wantReason(vault.WrongGate, s.readAt(otherURL))
+	})
+}
+
+func TestUnknownURLsShareLookups(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newMovingVault(t, oldURL)
+		before := s.Lookups(s.vault.ID)
+		var requests sync.WaitGroup
+		for i := range 20 {
+			requests.Go(func() { s.tokenStatus(oldURL, fmt.Sprintf("https://host%d.example/", i)) })
+		}
+		requests.Wait()
+		if lookups := s.Lookups(s.vault.ID) - before; lookups > 2 {
+			t.Errorf("20 unknown audiences caused %d lookups, want at most 2", lookups)
+		}
+
+		// A move within the same second is still noticed.
+		s.vault.Endpoints = endpointsAt(newURL, oldURL)
+		s.vault.Update()
+		s.equal("status", s.tokenStatus(newURL, newURL), http.StatusOK)
+	})
+}
+
+func TestGateLogsChangesOfItsProvider(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "log")
+		file := must(os.Create(path))
+		defer file.Close()
+		s := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(file, nil)) })
+		expectOnce := func(want string) {
+			t.Helper()
+			time.Sleep(2 * time.Minute) // virtual; the gate's cached record expires
+			if log := string(must(os.ReadFile(path))); strings.Count(log, want) != 1 {
+				t.Errorf("got the log\n%s\nwant one line with %s", log, want)
+			}
+		}
+
+		expectOnce("standing=active")
+		s.vault.Endpoints = endpointsAt(newURL)
+		s.vault.Update()
+		expectOnce(`level=INFO msg="gate URL changed" issuer=` + newURL)
+		s.vault.Accredit(registry.OrgSuspended, 1)
+		expectOnce(`level=INFO msg="provider status" provider=` + string(s.vault.ID) + " standing=suspended")
+	})
+}
+
+func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		expect := func(after time.Duration, want bool) {
+			t.Helper()
+			s.Pass(after)
+			s.Refresh()
+			time.Sleep(10 * time.Second) // virtual: the gate looks at its provider every 5 s
+			s.wantWarning(s.vault.Gate, "rotation keys have changed", want)
+		}
+
+		s.vault.Endpoints = endpointsAt(newURL)
+		s.vault.Update()
+		expect(time.Minute, false)
+
+		s.vault.Rotation = append(s.vault.Rotation, testkit.Key().Public().Multikey())
+		s.vault.Update()
+		expect(time.Minute, true)
+
+		// Neither a restart nor a later update hides the change.
+		s.vault.Endpoints = endpointsAt(newURL, oldURL)
+		s.vault.Update()
+		s.restart(func(*gate.Config) {})
+		expect(71*time.Hour, true)
+		expect(2*time.Hour, false)
+	})
+}

@@ -1,0 +1,59 @@
+package gate_test
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+// A second gate knows the passport and the company only from the shared store. It asks a registry node that has not seen them
+// yet, and must not conclude that they are gone.
+func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		catchesUp bool
+		want      grant.Reason
+	}{
+		// The empty reason means that the read succeeds.
+		"the node catches up":   {catchesUp: true, want: ""},
+		"the node stays behind": {catchesUp: false, want: grant.CountryUnreachable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				w := gatetest.InBubble(t)
+
+				// The lagging node keeps the registry's present state, from before Alice and the shop are registered.
+				lagging := w.Lagging(c.catchesUp)
+				s := sceneIn(w, nil)
+				g := s.giveGrant(nil)
+
+				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
+					// Only this record is answered by the lagging node. The new gate starts with an empty cache.
+					w.Fail(id, lagging)
+					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
+					sibling := s.vault.Sibling()
+					s.vault.Serve(sibling)
+					s.wantReason(c.want, s.read(s.shopSession(g)))
+
+					err := sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
+						t.Errorf("the active passport %s is listed as gone, want no such place", p.Passport)
+						return nil
+					})
+					if id == s.alice.ID {
+						s.wantReason(c.want, err)
+					} else {
+						s.noError(err) // the listing looks up only holders
+					}
+
+					// With a current node again, the grant works.
+					w.Fail(id, nil)
+					s.noError(s.read(s.shopSession(g)))
+				}
+			})
+		})
+	}
+}

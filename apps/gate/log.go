@@ -1,0 +1,39 @@
+package gate
+
+import (
+	"context"
+	"log/slog"
+	"regexp"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+)
+
+// Alias returns the hash that stands for a passport in a gate's log and journal, which outlive an erased customer.
+func Alias(passport registry.ID) string { return rows.PassportAlias(passport) }
+
+// aliasHandler is a slog.Handler that replaces the identifiers in the attributes "error" and "row" by their aliases.
+type aliasHandler struct {
+	slog.Handler
+	provider registry.ID // is not replaced
+}
+
+var identifierPattern = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]+`)
+
+func (h aliasHandler) Handle(ctx context.Context, r slog.Record) error {
+	clean := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
+	for a := range r.Attrs {
+		if a.Key == "error" || a.Key == "row" {
+			a.Value = slog.StringValue(identifierPattern.ReplaceAllStringFunc(a.Value.String(), h.replace))
+		}
+		clean.AddAttrs(a)
+	}
+	return h.Handler.Handle(ctx, clean)
+}
+
+func (h aliasHandler) replace(id string) string {
+	if id == string(h.provider) {
+		return id
+	}
+	return rows.Alias(id)
+}

@@ -1,0 +1,141 @@
+package gate_test
+
+import (
+	"io"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// move sends one step of a move between vaults, for Alice's place "purchases".
+func (s *scene) move(r vault.PlaceRequest) (vault.Place, error) {
+	return s.holder().Move(s.Context(), "purchases", r)
+}
+
+// freeze announces that the place is moving away, which makes it read-only.
+func (s *scene) freeze() {
+	s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop.ID, Path: "s/new"}, Freeze: true})))
+}
+
+// lastByte is a reader that calls the function, and then returns one final byte.
+type lastByte func()
+
+func (f lastByte) Read(p []byte) (int, error) {
+	f()
+	return copy(p, "!"), io.EOF
+}
+
+// A place is a holder's folder. While it is frozen for a move, reads work, but all writes fail, even uploads that have
+// already begun. Only the initial file a.txt remains.
+func TestFrozenPlaceTakesNoWrites(t *testing.T) {
+	withEachStore(t, func(s *scene) {
+		ctx := s.Context()
+		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
+
+		// slow returns an upload that freezes the place before its last byte. It is so large that the client sends the body only
+		// once the gate has admitted the upload.
+		slow := func() vault.Upload {
+			const size = 1<<20 + 1
+			return vault.Upload{Body: io.MultiReader(io.LimitReader(zeroes{}, size), lastByte(s.freeze)), Size: size + 1}
+		}
+
+		s.wantReason(vault.Moving, s.holder().Put(ctx, s.path, "late", slow()))
+		s.wantReason(vault.Moving, s.put("a.txt", "new"))
+		s.wantReason(vault.Moving, s.holder().Delete(ctx, s.path, "a.txt"))
+		s.wantReason(vault.Moving, errOf(shop.Append(ctx, s.path, textUpload("order"))))
+		s.noError(s.read(shop))
+
+		// After a cancelled move, a company's upload is caught in the same way.
+		s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, Cancel: true})))
+		s.wantReason(vault.Moving, errOf(shop.Append(ctx, s.path, slow())))
+		s.equal("listed files", len(must(s.holder().Files(ctx, s.path))), 1)
+
+		// An older wallet cannot cancel a move. Adding or editing the strand unfreezes the place too.
+		s.equal("path", must(s.holder().Place(ctx, "purchases", "")).To.Path, "s/new")
+		s.noError(s.put("b.txt", "b"))
+		s.freeze()
+		s.noError(errOf(s.holder().Disclose(ctx, "purchases", s.strand.Text)))
+		s.noError(s.holder().Delete(ctx, s.path, "b.txt"))
+
+		// Only a gate with its own files has a trash.
+		if deleted := must(s.holder().Deleted(ctx)); deleted != nil {
+			s.freeze()
+			s.wantReason(vault.Moving, s.holder().Undelete(ctx, deleted[0].ID))
+		}
+	})
+}
+
+type zeroes struct{}
+
+func (zeroes) Read(p []byte) (int, error) {
+	clear(p)
+	return len(p), nil
+}
+
+// The gate that receives a move checks beforehand that the announced files fit the holder's quota.
+func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, func(c *gate.Config) {
+			c.Limits.Files = 10
+			c.Limits.Bytes = 100
+			c.Limits.FileBytes = 50
+		})
+
+		from := vault.End{Provider: s.shop.ID, Path: "s/old"}
+		ask := func(room vault.Room) (vault.Place, error) {
+			return s.holder().Move(t.Context(), "health", vault.PlaceRequest{From: from, Room: room})
+		}
+
+		// Alice has one file of five bytes here already. A refused move creates no place.
+		s.wantReason(vault.Quota, errOf(ask(vault.Room{Files: 10})))
+		s.wantReason(vault.Quota, errOf(ask(vault.Room{Bytes: 96})))
+		s.wantReason(vault.TooLarge, errOf(ask(vault.Room{Bytes: 60, Largest: 51})))
+		s.equal("places", len(must(s.holder().Places(t.Context()))), 1)
+
+		// A move that just fits gets a place, which is not swept although it stays empty.
+		place := must(ask(vault.Room{Files: 9, Bytes: 95, Largest: 50}))
+		s.Pass(30 * 24 * time.Hour)
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("from", must(s.holder().Move(t.Context(), "health", vault.PlaceRequest{Path: place.Path, Arrived: true})).From, from)
+
+		// Incomplete or contradictory requests.
+		for _, wrong := range []vault.PlaceRequest{
+			{Cancel: true},
+			{Path: s.path},
+			{Freeze: true},
+			{Room: vault.Room{Files: 1}},
+			{From: vault.End{Path: "s/old"}},
+			{From: from, Room: vault.Room{Bytes: -1}},
+			{Path: s.path, To: from, Cancel: true},
+			{Path: s.path, To: vault.End{Provider: s.shop.ID}},
+		} {
+			s.wantReason(vault.Invalid, errOf(s.move(wrong)))
+		}
+
+		// The path of another place, and another holder's place.
+		s.wantReason(grant.NotYours, errOf(s.move(vault.PlaceRequest{Path: place.Path, Cancel: true})))
+		s.wantReason(grant.NotYours, errOf(s.Passport().At(s.vault).Move(t.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: from})))
+	})
+}
+
+func TestOnlyItsHolderReadsADeletedFile(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		ctx := t.Context()
+		shop := s.shopSession(s.giveGrant(nil))
+		s.noError(s.holder().Delete(ctx, s.path, "a.txt"))
+		id := must(s.holder().Deleted(ctx))[0].ID
+		s.wantReason(vault.WrongScope, errOf(shop.GetDeleted(ctx, id)))
+		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).GetDeleted(ctx, id)))
+
+		// The file stays readable after its place is deleted. The deleted place itself has no content.
+		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
+		_, content := s.send(s.holder(), "GET", vault.PathDeleted+"/"+id, "")
+		s.equal("deleted content", content, "hello")
+		s.wantReason(vault.NotFound, errOf(s.holder().GetDeleted(ctx, must(s.holder().Deleted(ctx))[1].ID)))
+	})
+}

@@ -1,0 +1,171 @@
+package gate_test
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+)
+
+// An orphan is stored content that no row refers to, as is left when the rows are restored from an older backup.
+// TestStoreRules runs the check functions of this file on each kind of store.
+
+// storedFiles returns what is really stored, whatever the rows say: the contents of blobs, or the names at an upstream.
+// It leaves out the file that every place begins with.
+func (s storeScene) storedFiles() string {
+	var all []string
+	c := s.vault.Config
+	ctx := s.Context()
+	if c.Blobs == nil {
+		for _, folder := range must(c.Upstream.List(ctx, "s")) {
+			for _, f := range must(c.Upstream.List(ctx, "s/"+folder.Name)) {
+				all = append(all, f.Name)
+			}
+		}
+	} else {
+		s.noError(c.Blobs.(storage.Lister).List(ctx, func(name string) error {
+			blob := must(c.Blobs.Open(ctx, name))
+			all = append(all, string(must(io.ReadAll(blob))))
+			return blob.Close()
+		}))
+	}
+	slices.Sort(all)
+	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "hello" || text == "a.txt" }), " ")
+}
+
+// addPlaceWithFile gives a passport a new place with one file. The word is the place's id, the file's name and its content.
+func (s storeScene) addPlaceWithFile(p gatetest.Passport, word string) (path string) {
+	path = must(p.At(s.vault).Place(s.Context(), word, "")).Path
+	s.noError(p.At(s.vault).Put(s.Context(), path, word, textUpload(word)))
+	return path
+}
+
+// checkPurgeSurvivesRestore checks that a restore brings back nothing that was purged after the backup.
+func checkPurgeSurvivesRestore(s storeScene) {
+	ctx := s.Context()
+	place := s.addPlaceWithFile(s.alice, "place")
+	for _, name := range []string{"early", "late", "overwritten", "unpurged"} {
+		s.noError(s.put(name, name))
+	}
+	s.noError(s.holder().Delete(ctx, s.path, "early"))
+	backup := s.backup(true)
+
+	// Delete more, and purge the trash.
+	s.noError(s.holder().Delete(ctx, s.path, "late"))
+	s.noError(s.put("overwritten", "new"))
+	s.noError(s.holder().DeletePlace(ctx, "place", place))
+	s.noError(s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
+
+	// An upstream server has no trash, and its files are not in the backup.
+	if s.vault.Config.Blobs == nil {
+		s.restore(backup, s.configWith(noRows))
+		s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
+		s.equal("stored files", s.storedFiles(), "overwritten unpurged")
+		return
+	}
+
+	// A file that is deleted after the purge stays in the trash.
+	s.noError(s.holder().Delete(ctx, s.path, "unpurged"))
+	later := s.backup(true)
+	s.restore(backup, s.configWith(noStores))
+	s.equal("stored files", s.storedFiles(), "unpurged")
+	s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 1)
+
+	c := s.customer()
+	s.equal("places", c.Places, int64(1))
+
+	// The live bytes are those of a.txt ("hello"), and the deleted ones those of "unpurged".
+	s.equal("bytes", c.Bytes, int64(5))
+	s.equal("deleted bytes", c.DeletedBytes, int64(8))
+
+	// A backup from after the purge keeps the new version.
+	s.restore(later, s.configWith(noStores))
+	s.equal("stored files", s.storedFiles(), "new unpurged")
+	s.equal("file names", s.fileNames(), "a.txt overwritten")
+}
+
+// checkEraseRemovesOrphans checks that an erase removes the orphans of that customer, and no others.
+func checkEraseRemovesOrphans(s storeScene) {
+	ctx := s.Context()
+	bob := s.Passport()
+	carol := s.Passport()
+	c := s.vault.Config
+	s.addPlaceWithFile(bob, "bob")
+	backup := s.backup(false)
+
+	// The restore will turn all of these into orphans.
+	s.noError(s.put("alice-file", "alice-file"))
+	s.addPlaceWithFile(s.alice, "alice-place")
+	s.addPlaceWithFile(bob, "bob-later")
+	s.addPlaceWithFile(carol, "carol") // Carol is not in the backup at all
+	if random := strings.Repeat("2", 26); c.Blobs != nil {
+		s.noError(c.Blobs.Put(ctx, random, strings.NewReader("unknown")))
+	} else {
+		s.noError(c.Upstream.Create(ctx, "s/"+random+"/unknown", "", strings.NewReader("x")))
+	}
+
+	// Restore only the rows, and erase Alice and Carol.
+	s.restore(backup, s.configWith(noRows))
+	g := s.vault.Gate
+	for _, id := range []registry.ID{s.alice.ID, carol.ID} {
+		s.equal("Erase found the customer", must(g.Customers().Erase(ctx, id)), true)
+	}
+	s.noError(g.Scrub(ctx))
+	s.noError(g.Sweep(ctx))
+	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
+
+	// The remaining orphans are the one of unknown origin, and Bob's.
+	bobOrphans := must(g.Orphans(ctx, bob.ID))
+	all := must(g.Orphans(ctx, ""))
+	s.equal("orphans of Bob", len(bobOrphans), 1)
+	s.equal("all orphans", len(all), 2)
+	s.equal("the unknown orphan is traceable", all[0].Traceable, false)
+	s.equal("Bob's orphan is traceable", all[1].Traceable, true)
+	s.equal("traceable orphan", all[1], bobOrphans[0])
+}
+
+// checkReplayedEraseRemovesOrphans brings back both the rows and an orphan of an erased customer, who has joined again since.
+func checkReplayedEraseRemovesOrphans(s storeScene) {
+	ctx := s.Context()
+	backup := s.backup(false)
+	blobs := s.vault.Config.Blobs
+	s.noError(s.put("erased", "erased"))
+	answer, _ := s.send(s.holder(), "HEAD", s.path+"/erased", "")
+	must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
+	s.Refresh()
+	s.addPlaceWithFile(s.alice, "again")
+	if blobs != nil {
+		s.noError(blobs.Put(ctx, strings.Trim(answer.Header.Get("Etag"), `"`), strings.NewReader("erased")))
+	}
+	s.restore(backup, s.configWith(noRows))
+	s.equal("stored files", s.storedFiles(), "again")
+}
+
+// The upstream server forbids all but Alice's folder. Her erase still works, and only the search for orphans does not.
+func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		root := t.TempDir()
+		dav := webDAV(root)
+		s := newUpstreamScene(t, dav)
+		customers := s.restart(func(c *gate.Config) {
+			c.Upstream = upstreamOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if !strings.HasPrefix(r.URL.Path, "/"+s.path) {
+					w.WriteHeader(http.StatusForbidden)
+					return
+				}
+				dav.ServeHTTP(w, r)
+			}))
+		})
+
+		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
+		s.equal("traces on disk", filesWith(root, "hello"), "")
+		s.errorIs(errOf(s.vault.Gate.Orphans(t.Context(), "")), errors.ErrUnsupported)
+	})
+}

@@ -1,0 +1,281 @@
+package gate_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/dir"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A gate that is restored from a backup may share its bucket with the original, which may still run. So the restored gate
+// counts as a copy, and deletes nothing until the operator promotes it. A running gate writes a mark into its bucket.
+
+// markedDir is a directory that stores marks as a bucket does. The e2e tests use a real bucket.
+type markedDir struct {
+	*dir.Store
+	marks sync.Map
+}
+
+func (d *markedDir) ReadMark(_ context.Context, owner string) (string, error) {
+	if text, ok := d.marks.Load(owner); ok {
+		return text.(string), nil
+	}
+	return "", storage.ErrNotFound
+}
+
+func (d *markedDir) WriteMark(_ context.Context, owner, text string) error {
+	d.marks.Store(owner, text)
+	return nil
+}
+
+func onMarkedDir(t *testing.T) storeScene {
+	w := gatetest.InBubble(t)
+	return storeSceneIn(w, func(c *gate.Config) {
+		w.Stores(c)
+		if own, ok := c.Blobs.(*dir.Store); ok {
+			c.Blobs = &markedDir{Store: own}
+		}
+	})
+}
+
+// wantWarning checks whether one of the gate's readiness warnings contains text.
+func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
+	s.Helper()
+	if got := strings.Join(must(g.Ready(s.Context())), "\n"); strings.Contains(got, text) != want {
+		s.Fatalf("got the warnings %q, want one with %q: %t", got, text, want)
+	}
+}
+
+// configOfCopy returns the gate's settings on another machine: with an empty store, and a copy of the journal.
+func (s storeScene) configOfCopy() gate.Config {
+	c := s.configWith(noRows)
+	c.Revocations = filepath.Join(s.TempDir(), "journal")
+	s.noError(os.WriteFile(c.Revocations, must(os.ReadFile(s.vault.Config.Revocations)), 0o600))
+	return c
+}
+
+// restoreInto restores a backup into the stores of c, with the journal of c. It starts no gate.
+func (s storeScene) restoreInto(backup []byte, c gate.Config) error {
+	return errOf(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs,
+		gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
+}
+
+// startIdleGate starts a gate that gets no requests.
+func (s storeScene) startIdleGate(c gate.Config) *gate.Gate {
+	own := s.vault.Config
+	defer func() { s.vault.Config = own }()
+	s.vault.Config = c
+	return s.vault.Sibling()
+}
+
+// backupDuringUpload makes a backup while the file "late" is on its way.
+func (s storeScene) backupDuringUpload() []byte {
+	body, sender := io.Pipe()
+	holder := s.holder()
+	uploaded := make(chan error)
+	go func() { uploaded <- holder.Put(s.Context(), s.path, "late", vault.Upload{Body: body, Size: 4}) }()
+	must(sender.Write([]byte("la")))
+	testkit.Eventually(s.TB, "the upload has begun", func() bool { return rowsWith(s.vault.Config.Rows, "/blob/") != "" })
+
+	backup := s.backup(true)
+	must(sender.Write([]byte("te")))
+	s.noError(sender.Close())
+	s.noError(<-uploaded)
+	return backup
+}
+
+func TestRestoredCopyLosesNoFile(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) { checkCopyLosesNoFile(onMarkedDir(t)) })
+}
+
+// checkCopyLosesNoFile runs a copy on the original's bucket. Its store has one file as an unfinished upload, and one as deleted.
+func checkCopyLosesNoFile(s storeScene) {
+	ctx := s.Context()
+	s.noError(s.put("undeleted", "undeleted"))
+	s.noError(s.holder().Delete(ctx, s.path, "undeleted"))
+	backup := s.backupDuringUpload()
+	c := s.configOfCopy()
+	s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+
+	// The restore needs the original to be stopped.
+	if err := s.restoreInto(backup, c); !errors.Is(err, gate.ErrBucketInUse) {
+		s.Fatalf("a restore beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
+	}
+	s.equal("remaining rows", rowsWith(c.Rows, ""), "")
+	s.stop()
+	s.noError(s.restoreInto(backup, c))
+	s.start(s.vault.Config)
+
+	// Both run. The copy's sweeps delete neither file.
+	s.Pass(day + time.Hour)
+	restored := s.startIdleGate(c)
+	for range 2 {
+		s.noError(restored.Sweep(ctx))
+		s.equal("content of late", must(s.get(s.holder(), "late")), "late")
+		s.equal("content of undeleted", must(s.get(s.holder(), "undeleted")), "undeleted")
+		s.Pass(gate.KeepDeleted)
+	}
+
+	s.wantWarning(restored, "dcann gate promote", true)
+	s.wantWarning(s.vault.Gate, "bucket", false)
+	if err := restored.Promote(ctx); !errors.Is(err, gate.ErrBucketInUse) {
+		s.Fatalf("a promotion beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
+	}
+
+	// Once promoted, the copy purges its trash.
+	s.stop()
+	s.noError(restored.Promote(ctx))
+	s.noError(restored.Sweep(ctx))
+	s.wantWarning(restored, "dcann gate promote", false)
+	s.equal("stored files", s.storedFiles(), "late") // no row refers to it, but it may be the holder's only copy
+}
+
+// A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.
+func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onMarkedDir(t)
+		s.noError(s.put("hers", "hers"))
+		backup := s.backup(false)
+		s.noError(s.put("orphan", "orphan"))
+		c := s.configOfCopy()
+		s.stop()
+		s.noError(s.restoreInto(backup, c))
+		s.start(c)
+
+		if done := must(s.vault.Gate.Customers().BeginErase(t.Context(), s.alice.ID)); done.Held == nil {
+			t.Errorf("BeginErase at a copy: got %+v, want Held to be set", done)
+		}
+		time.Sleep(2 * time.Minute)
+		s.equal("stored files", s.storedFiles(), "hers orphan")
+		s.Pass(8 * day)
+		s.wantWarning(s.vault.Gate, "within a week", true)
+
+		// Any gate on the same store can promote it.
+		c.Revocations += "-sibling"
+		s.noError(s.startIdleGate(c).Promote(t.Context()))
+		time.Sleep(2 * time.Minute)
+		s.equal("stored files", s.storedFiles(), "")
+		s.equal("warnings", len(must(s.vault.Gate.Ready(t.Context()))), 0) // two gates on one store are one original
+	})
+}
+
+// The backup has an unfinished erase. The copy leaves the files at the upstream server until it is promoted.
+func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.InBubble(t)
+		behind := upstreamOf(t, webDAV(t.TempDir()))
+		s := storeSceneIn(w, func(c *gate.Config) {
+			c.Upstream = behind
+			w.Stores(c)
+		})
+
+		s.noError(s.put("hers", "hers"))
+		s.noError(s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
+		c := s.configOfCopy()
+		s.noError(s.restoreInto(s.backup(false), c))
+		s.start(c)
+
+		s.Pass(day)
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("stored files", s.storedFiles(), "hers")
+		s.noError(s.vault.Gate.Promote(t.Context()))
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("stored files", s.storedFiles(), "")
+	})
+}
+
+// If the original starts again after its copy was promoted, it deletes nothing, and both gates warn until one stops.
+func TestReturnedOriginalIsNoticed(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onMarkedDir(t)
+		original := s.vault.Config
+		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.restore(s.backup(false), s.configOfCopy())
+		s.noError(s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
+		s.Pass(5 * day)
+		time.Sleep(13 * time.Second)
+
+		// The original starts again. In its store, a.txt is due to be purged.
+		returned := s.startIdleGate(original)
+		time.Sleep(30 * time.Second)
+		s.noError(s.read(s.holder()))
+		s.wantWarning(returned, "stop one of the two", true)
+		s.wantWarning(s.vault.Gate, "stop one of the two", true)
+
+		s.noError(returned.Close())
+		time.Sleep(6 * time.Minute)
+		s.wantWarning(s.vault.Gate, "stop one of the two", false)
+	})
+}
+
+func TestMigrationNeedsNoPromotion(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onMarkedDir(t)
+		c := s.configWith(noRows)
+		s.restart(func(c *gate.Config) { c.ReadOnly = true })
+		must(gate.Migrate(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
+		s.start(c)
+		s.wantWarning(s.vault.Gate, "promote", false)
+	})
+}
+
+// A restore skips the files that were erased, purged or removed since the backup, and those of an unfinished erase.
+func TestRestoreWritesNoErasedFile(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onMarkedDir(t)
+		ctx := t.Context()
+		g := s.vault.Gate
+		erased := s.Passport()
+		erasing := s.Passport()
+		s.addPlaceWithFile(erased, "erased")
+		s.addPlaceWithFile(erasing, "erasing")
+		for _, name := range []string{"kept", "purged", "removed"} {
+			s.noError(s.put(name, name))
+		}
+		s.noError(g.MarkErasing(ctx, erasing.ID))
+		backup := s.backup(true)
+
+		must(g.Customers().Erase(ctx, erased.ID))
+		s.noError(s.holder().Delete(ctx, s.path, "purged"))
+		s.noError(g.Customers().Purge(ctx, s.alice.ID))
+		s.noError(g.RemoveFile(ctx, s.path+"/removed"))
+
+		s.vault.Config = s.configWith(noStores)
+		s.noError(s.restoreInto(backup, s.vault.Config))
+		s.equal("stored files", s.storedFiles(), "kept")
+	})
+}
+
+func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onMarkedDir(t)
+		s.noError(s.put("b", "precious"))
+		blob := s.blobOf("b")
+		backup := s.backup(true)
+		s.stop()
+
+		// A corrupt backup does not overwrite a good blob.
+		if s.restoreInto(bytes.Replace(backup, []byte("precious"), []byte("previous"), 1), s.configOfCopy()) == nil {
+			t.Fatal("a damaged backup was restored")
+		}
+		s.equal("stored files", s.storedFiles(), "precious")
+
+		// A good backup repairs a corrupt blob.
+		s.setBlob(blob, "rotten")
+		s.noError(s.restoreInto(backup, s.configOfCopy()))
+		s.equal("stored files", s.storedFiles(), "precious")
+	})
+}

@@ -1,0 +1,140 @@
+package gate_test
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+)
+
+// afterRegistryRestore runs a test in which the registry, not the gate, is restored and loses a change that the gate has seen.
+// backUp backs the registry up, and returns the function that restores it. The test runs twice: after the restore, requests go
+// to the same gate, or to a new one on the same store.
+func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (restore func()))) {
+	t.Parallel()
+	for _, name := range []string{"same gate", "sibling"} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := sceneIn(gatetest.Restorable(t), nil)
+				test(s, func() func() {
+					backup := s.Backup()
+					return func() {
+						s.Restore(backup)
+						s.Refresh()
+						if name == "sibling" {
+							s.vault.Serve(s.vault.Sibling())
+						}
+					}
+				})
+			})
+		})
+	}
+}
+
+// A restore of the registry must not give a stolen key its access back. The gate distrusts the passport until the holder
+// signs it again.
+func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
+	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
+		live := s.giveGrant(nil)
+		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "other" })
+
+		// The backup has the keys of Alice's phone.
+		own := *s.alice.Clone()
+		phone := testkit.Key()
+		s.alice.Rotation = append(s.alice.Rotation, phone.Public().Multikey())
+		stolen := s.alice.AddKey("phone", registry.UseAuth, jws.Ed25519)
+		withPhone := *s.alice.Clone()
+		restore := backUp()
+
+		// The phone is stolen. Alice removes its keys, the gate sees that, and the registry loses it.
+		s.alice.Record.Record = own
+		s.alice.Update()
+		s.noError(s.read(s.holder()))
+		restore()
+
+		// The thief's updates do not make the gate trust the record again. Alice can still revoke.
+		s.alice.Record.Record = withPhone
+		for range 3 {
+			s.alice.UpdateBy(phone)
+		}
+		s.wantReason(grant.Unverifiable, errOf(s.vault.Client().As(stolen, vault.ScopeHolder).Token(s.Context())))
+		s.wantReason(grant.Unverifiable, s.read(s.shopSession(live)))
+		s.noError(errOf(s.holder().Revoke(s.Context(), revoked.Name)))
+
+		// Her own update does.
+		s.alice.Record.Record = own
+		s.alice.Update()
+		s.Refresh()
+		s.noError(s.read(s.shopSession(live)))
+	})
+}
+
+// The gate trusts a record again once its holder has signed anew, even if its history is now shorter than before.
+func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
+	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
+		g := s.giveGrant(nil)
+		restore := backUp()
+		for range 3 {
+			s.alice.Update()
+		}
+		s.noError(s.read(s.holder()))
+		restore()
+		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
+
+		// One new update by the holder makes up for the three that were lost.
+		s.alice.Update()
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+		s.noError(s.read(s.holder()))
+	})
+}
+
+// If the registry loses a company's suspension, the gate refuses the company until it is accredited again.
+func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
+	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
+		g := s.giveGrant(nil)
+		restore := backUp()
+		s.Pass(time.Minute)
+		s.shop.Accredit(registry.OrgSuspended, 1)
+		s.Refresh()
+		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
+		restore()
+
+		// The company's own update does not end the lost suspension.
+		s.shop.Update()
+		s.Refresh()
+		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
+
+		// A new accreditation does.
+		s.shop.Accredit(registry.OrgActive, 1)
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+	})
+}
+
+// Silent nodes use up all the time of a lookup. The last proof must stand in then, as it does without a restore.
+func TestSilentRegistryStopsNoReadAfterItsRestore(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.Restorable(t)
+		s := sceneIn(w, func(c *gate.Config) {
+			c.Trust = must(resolver.Pinned([]byte(w.TrustFile), w.Node, w.AddNode(), w.AddNode()))
+			c.Resolver.Timeout = 0 // the gate's defaults
+		})
+		g := s.giveGrant(nil)
+		s.Restore(s.Backup())
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+
+		w.Fail(s.alice.ID, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+	})
+}

@@ -1,0 +1,207 @@
+package gate
+
+import (
+	"errors"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/uploads"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// requestBurstSeconds is the burst of requests from one client address, as a multiple of the limit per second.
+const requestBurstSeconds = 2
+
+// router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
+type router struct {
+	provider *parties.Provider
+	issuers  *parties.Issuers
+	handlers *handlers
+	data     *dataHandlers
+	meter    *accounts.Meter
+	readOnly rows.ReadOnly
+	clients  limit.Clients
+	requests *limit.Rates // per client address
+	now      func() time.Time
+	log      *slog.Logger
+	onAnswer func(route string, status int, reason grant.Reason, took time.Duration) // may be nil
+}
+
+func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
+	began := time.Now()
+	c := &call{w: w, r: r, from: rt.clients.Source(r), route: "other"}
+	c.resetHeader()
+
+	err := rt.route(c)
+	// Count the file traffic for the customer whose data it is.
+	if received := c.upload.Received(); c.sent+received > 0 {
+		rt.meter.Add(c.holder, c.sent, received)
+	}
+	if err == nil {
+		rt.report(c, "", began)
+		return
+	}
+
+	refusal := rt.clientError(c, err)
+	requestlog.SetReason(w, string(refusal.Reason))
+	if c.status != 0 { // the response has begun
+		rt.report(c, refusal.Reason, began)
+		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
+	}
+
+	// A client that is still uploading may not see the error if the connection closes on unread data. So discard a short
+	// request body before the response, and any other one for a limited time afterwards (linger).
+	unread := c.drainBeforeError()
+	c.writeError(refusal)
+	rt.report(c, refusal.Reason, began)
+	if unread {
+		c.linger()
+	}
+}
+
+// report passes the outcome of a request to Config.OnAnswer.
+func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
+	if rt.onAnswer != nil {
+		rt.onAnswer(c.route, c.status, reason, time.Since(began))
+	}
+}
+
+// route makes the checks that apply to all routes, and calls the handler for the request's path.
+func (rt *router) route(c *call) error {
+	rt.clients.WarnOfProxy(c.r, rt.log)
+	if c.r.Method == http.MethodOptions {
+		return c.preflight()
+	}
+
+	// The gate takes its own URL and key id from the provider's registry record. If it has none yet, fetch the record now.
+	if rt.provider.Identity() == nil {
+		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
+			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
+				RetryAfter: 5 * time.Second}
+		}
+	}
+	c.issuer = rt.issuers.ForRequest(c.r)
+
+	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.issuer.Base)
+	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
+	if insideVault && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
+		return c.dispatch("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
+	}
+
+	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
+		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address: try again later",
+			RetryAfter: wait}
+	}
+	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
+	if bool(rt.readOnly) && !reading && route != vault.PathToken {
+		return rt.readOnly.Check()
+	}
+
+	switch {
+	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
+		return c.dispatch("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
+	case !insideVault:
+		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.URL)
+	case !strings.HasPrefix(route, vault.PathReserved):
+		if c.r.Method == http.MethodPut || c.r.Method == http.MethodPost {
+			requestlog.ExpectSlow(c.w) // storing a file takes as long as the file is large
+		}
+		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
+			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)
+	case route == vault.PathToken:
+		return c.dispatch("token", rt.handlers.token, http.MethodPost)
+	case route == vault.PathHolder:
+		return c.dispatch("holder", rt.handlers.listHolder, http.MethodGet)
+	case route == vault.PathGrants:
+		return c.dispatch("grants", rt.handlers.deposit, http.MethodPost)
+	case isGrant: // not a DELETE, so this only reports the allowed method
+		return c.dispatch("grants", nil, http.MethodDelete)
+	case route == vault.PathReceipts:
+		return c.dispatch("receipts", rt.handlers.listReceipts, http.MethodGet)
+	case route == vault.PathNews:
+		return c.dispatch("news", rt.handlers.listNews, http.MethodGet)
+	case route == vault.PathDeleted:
+		return c.dispatch("deleted", rt.handlers.listDeleted, http.MethodGet)
+	}
+
+	if id, ok := strings.CutPrefix(route, vault.PathPlaces); ok {
+		return c.dispatch("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
+	}
+	if id, ok := strings.CutPrefix(route, vault.PathDeleted+"/"); ok {
+		return c.dispatch("deleted", func(c *call) error {
+			if c.r.Method == http.MethodGet {
+				return rt.data.readDeleted(c, id)
+			}
+			return rt.handlers.undelete(c, id)
+		}, http.MethodGet, http.MethodPost)
+	}
+	return grant.Errorf(vault.NotFound, "the gate has no such route")
+}
+
+// dispatch calls handle if the request has one of the methods, and otherwise returns a 405 error. route is the name for
+// metrics.
+func (c *call) dispatch(route string, handle func(*call) error, methods ...string) error {
+	c.route = route
+	requestlog.SetRoute(c.w, route)
+	if slices.Contains(methods, c.r.Method) {
+		return handle(c)
+	}
+	allowed := strings.Join(methods, ", ")
+	c.w.Header().Set("Allow", allowed)
+	return grant.Errorf(vault.WrongMethod, "this route does not allow that method: use %s", allowed)
+}
+
+// preflight answers a CORS preflight request.
+func (c *call) preflight() error {
+	h := c.w.Header()
+	h.Set("Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE")
+	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the wildcard does not cover Authorization
+	h.Set("Access-Control-Max-Age", "86400")                  // one day
+	return c.writeStatus(http.StatusNoContent)
+}
+
+// clientError converts an error into what the client may know of it. It logs the gate's own failures.
+func (rt *router) clientError(c *call, err error) *grant.Error {
+	if e, ok := errors.AsType[*grant.Error](err); ok {
+		return e
+	}
+	switch kind := registry.KindOf(err); kind {
+	case registry.Invalid, registry.TooLarge, registry.BadSignature:
+		return &grant.Error{Reason: grant.Reason(kind), Detail: err.Error()}
+	}
+
+	if c.r.Context().Err() != nil || errors.Is(err, uploads.ErrClientGone) {
+		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
+	}
+
+	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.Claim(c.w), "error", err)
+	switch {
+	case errors.Is(err, jws.ErrExternalSigner):
+		return grants.ErrCannotSign
+	case errors.Is(err, storage.ErrFull):
+		return uploads.ErrFull
+	case errors.Is(err, storage.ErrReadOnly):
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault's database is read-only: tell its provider if this lasts",
+			RetryAfter: 5 * time.Second}
+	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, rollback.ErrStoreReplaced):
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
+			RetryAfter: 5 * time.Second}
+	case errors.Is(err, vault.UpstreamFailed):
+		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate failed; try again later")
+	}
+	return grant.Errorf(vault.Internal, "the vault failed; its provider's log says why")
+}

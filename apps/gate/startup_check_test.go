@@ -1,0 +1,323 @@
+package gate_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// storeScene is a scene with a journal, in which a test can replace the gate's stores: its rows, and its files.
+type storeScene struct {
+	*scene
+	fill func(*gate.Config) // gives a configuration empty stores of that kind, where it has none
+}
+
+func storeSceneIn(w *gatetest.World, fill func(*gate.Config)) storeScene {
+	return storeScene{sceneIn(w, func(c *gate.Config) {
+		fill(c)
+		c.Revocations = filepath.Join(w.T.TempDir(), "journal")
+	}), fill}
+}
+
+// storeRules are the checks that every kind of store must pass. The e2e tests run them on PostgreSQL and a bucket.
+var storeRules = map[string]func(storeScene){
+	"wrong store":     checkWrongStoreRefused,
+	"wrong files":     checkWrongFilesRefused,
+	"accepted loss":   checkAcceptLoss,
+	"stale migration": checkStaleMigrationRefused,
+	"emptied store":   checkEmptiedStoreRefused,
+	"purge":           checkPurgeSurvivesRestore,
+	"erase":           checkEraseRemovesOrphans,
+	"replayed erase":  checkReplayedEraseRemovesOrphans,
+}
+
+// A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore brings back
+// nothing that was erased. Each rule runs with the files in a directory, and at an upstream WebDAV server.
+func TestStoreRules(t *testing.T) {
+	t.Parallel()
+	for name, rule := range storeRules {
+		for _, files := range []string{"directory", "upstream"} {
+			t.Run(name+"/"+files, func(t *testing.T) {
+				gatetest.Bubble(t, func(t *testing.T) {
+					w := gatetest.InBubble(t)
+					rule(storeSceneIn(w, func(c *gate.Config) {
+						if files == "upstream" && c.Upstream == nil {
+							c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
+						}
+						w.Stores(c)
+					}))
+				})
+			})
+		}
+	}
+}
+
+func TestWrongFilesAreRefusedOnSharedStore(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.InBubble(t)
+		checkWrongFilesRefused(storeSceneIn(w, func(c *gate.Config) {
+			w.Stores(c)
+			c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
+		}))
+	})
+}
+
+// noRows, noFiles and noStores tell configWith which stores to replace by empty ones.
+func noRows(c *gate.Config)  { c.Rows = nil }
+func noFiles(c *gate.Config) { c.Blobs, c.Upstream = nil, nil }
+func noStores(c *gate.Config) {
+	noRows(c)
+	noFiles(c)
+}
+
+// configWith returns the gate's configuration, with empty stores in place of those that drop takes out.
+func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
+	c := s.vault.Config
+	drop(&c)
+	s.fill(&c)
+	return c
+}
+
+func (s storeScene) stop() { _ = s.vault.Gate.Close() } // it may be closed already
+
+// start replaces the running gate by one with this configuration.
+func (s storeScene) start(c gate.Config) {
+	s.Helper()
+	s.stop()
+	s.vault.Config = c
+	s.vault.Gate = s.vault.Sibling()
+	s.vault.Serve(s.vault.Gate)
+	s.Refresh()
+}
+
+// wantStartRefused stops the gate, and expects that a start with c fails with ErrWrongStore and this text.
+func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
+	s.Helper()
+	s.stop()
+	for range 2 { // a service manager tries again
+		g, err := gate.New(s.Context(), c)
+		if err == nil {
+			g.Close()
+		}
+		if !errors.Is(err, gate.ErrWrongStore) || !strings.Contains(err.Error(), wantText) {
+			s.Fatalf("got %v, want a refusal that says %q", err, wantText)
+		}
+	}
+}
+
+func (s storeScene) backup(withFiles bool) []byte {
+	var b bytes.Buffer
+	s.noError(s.vault.Gate.Backup(s.Context(), &b, withFiles))
+	return b.Bytes()
+}
+
+// restore fills the stores of c, starts the gate on them, and promotes it.
+func (s storeScene) restore(backup []byte, c gate.Config) {
+	s.Helper()
+	s.stop()
+	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs,
+		gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
+	s.start(c)
+	s.noError(s.vault.Gate.Promote(s.Context()))
+	s.noError(s.vault.Gate.Sweep(s.Context()))
+}
+
+// checkWrongStoreRefused checks that a gate which has had customers starts neither on an empty store nor on a replaced one.
+func checkWrongStoreRefused(s storeScene) {
+	first := s.vault.Config
+	backup := s.backup(true)
+	empty := s.configWith(noStores)
+	s.wantStartRefused(empty, "had customers")
+
+	// The same holds for a second gate with a new journal.
+	sibling := first
+	sibling.Revocations += "-sibling"
+	if sibling.Blobs != nil { // the journal is gone with the store
+		s.wantStartRefused(s.configWith(func(c *gate.Config) {
+			c.Rows = nil
+			c.Revocations = sibling.Revocations
+		}), "has this gate's files")
+	}
+
+	s.start(sibling) // it writes nothing itself
+	s.wantStartRefused(s.configWith(noStores), "had customers")
+	s.start(first)
+	s.equal("lost spans", len(s.lostSpans()), 0)
+
+	// And with the ".seen" file of an earlier release, which has one line or none.
+	must(s.holder().Revoke(s.Context(), s.giveGrant(nil).Name))
+	s.stop()
+	seen := first.Revocations + ".seen"
+	line, _, _ := strings.Cut(string(must(os.ReadFile(seen))), "\n")
+
+	for _, legacyContent := range []string{line + "\n", ""} {
+		s.noError(os.WriteFile(seen, []byte(legacyContent), 0o600))
+		s.wantStartRefused(empty, "had customers")
+	}
+
+	// After a restore into the empty store, the first store is the wrong one.
+	empty.Upstream = first.Upstream
+	s.restore(backup, empty)
+	s.noError(s.read(s.holder()))
+	s.noError(s.put("b", "b"))
+	s.wantStartRefused(first, "another store")
+}
+
+// checkWrongFilesRefused starts the gate with the right rows, but with another kind of file storage, or an empty one.
+func checkWrongFilesRefused(s storeScene) {
+	right := s.vault.Config
+	other := s.vault.Config
+	ctx := s.Context()
+
+	noFiles(&other)
+	if right.Blobs != nil {
+		other.Upstream = must(upstream.New(s.vault.URL, upstream.Options{Transport: s.Transport})) // it gets no request
+		s.wantStartRefused(other, "would hide")
+		s.wantStartRefused(s.configWith(noFiles), "not in the bucket or the files directory")
+	} else {
+		s.Stores(&other)
+		s.wantStartRefused(other, "at an upstream")
+		s.start(s.configWith(noFiles))
+		checkUpstreamDataLoss(s.scene)
+	}
+
+	s.start(right)
+	s.noError(s.read(s.holder()))
+	s.equal("warnings", len(must(s.vault.Gate.Ready(ctx))), 0)
+
+	// Storage that the holder has emptied is still the right one.
+	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
+	s.noError(s.vault.Gate.NoteFolder(ctx, s.path))
+	s.start(right)
+	s.equal("warnings", len(must(s.vault.Gate.Ready(ctx))), 0)
+	s.alice.AddStrand(s.vault, "next", registry.Granted)
+}
+
+// checkUpstreamDataLoss expects a gate whose upstream has lost its disk: all file requests fail, and revocations still work.
+func checkUpstreamDataLoss(s *scene) {
+	ctx := s.Context()
+	g := s.giveGrant(nil)
+	next := must(s.holder().Place(ctx, "unused", ""))
+	for _, err := range []error{
+		s.read(s.holder()),
+		s.read(s.shopSession(g)),
+		errOf(s.holder().Files(ctx, s.path)),
+		s.put("b", "b"),
+		s.holder().Delete(ctx, s.path, "a.txt"),
+		s.holder().Put(ctx, next.Path, "b", textUpload("b")),
+		s.holder().DeletePlace(ctx, next.ID, next.Path),
+		errOf(s.vault.Gate.Orphans(ctx, "")),
+	} {
+		s.wantReason(vault.UpstreamFailed, err)
+	}
+
+	s.contains(strings.Join(must(s.vault.Gate.Ready(ctx)), "\n"), "lacks the customers' folders")
+	must(s.holder().Revoke(ctx, g.Name))
+}
+
+// checkAcceptLoss checks that the setting AcceptLoss lets the gate start on other stores, once.
+func checkAcceptLoss(s storeScene) {
+	first := s.vault.Config
+	live := s.giveGrant(nil)
+
+	// Accept the loss of the files. The next start no longer needs the setting.
+	c := s.configWith(noFiles)
+	c.AcceptLoss = s.Now()
+	s.start(c)
+	c.AcceptLoss = time.Time{}
+	s.start(c)
+	s.noError(s.put("b", "b"))
+	s.equal("content of b", must(s.get(s.holder(), "b")), "b")
+
+	// Accept the loss of both stores, and gain a new customer.
+	c = s.configWith(noStores)
+	c.AcceptLoss = s.Now()
+	s.start(c)
+	s.Passport().AddStrand(s.vault, "his", registry.Granted)
+	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
+
+	// Go back to the first stores. The time in between is reported as lost.
+	first.AcceptLoss = s.Now()
+	s.start(first)
+	s.noError(s.read(s.shopSession(live)))
+	s.equal("lost spans", len(s.lostSpans()), 1)
+}
+
+// checkStaleMigrationRefused checks that a write after the backup invalidates both the backup and a store migrated from it.
+func checkStaleMigrationRefused(s storeScene) {
+	migrate := func(backup []byte, c gate.Config) error {
+		s.stop()
+		return errOf(gate.Migrate(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, c.Revocations))
+	}
+
+	writable, readOnly := s.vault.Config, s.vault.Config
+	readOnly.ReadOnly = true
+	writes := []func(){func() { s.giveGrant(nil) }, func() { s.invite(gate.Profile{}) }}
+	if writable.Blobs != nil { // a file at an upstream survives
+		writes = append(writes, func() { s.noError(s.put("b", "b")) })
+	}
+
+	for _, write := range writes {
+		s.start(readOnly)
+		backup := s.backup(false)
+		s.start(writable)
+		s.noError(s.read(s.holder())) // that is no write
+		// Before the write, a migration from the backup succeeds.
+		early := s.configWith(noRows)
+		s.noError(migrate(backup, early))
+		s.start(writable)
+		write()
+		if err := migrate(backup, s.configWith(noRows)); err == nil || !strings.Contains(err.Error(), "accepted writes") {
+			s.Fatalf("got %v, want a refusal of the older backup", err)
+		}
+		s.wantStartRefused(early, "lacks its latest writes")
+	}
+}
+
+// checkEmptiedStoreRefused deletes all rows under a running gate.
+func checkEmptiedStoreRefused(s storeScene) {
+	g := s.giveGrant(nil)
+	ctx := s.Context()
+	holder := s.signedIn(s.holder())
+	s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
+		var keys []string
+		err := tx.Scan("", "", func(key string, _ []byte) bool {
+			keys = append(keys, strings.Clone(key))
+			return true
+		})
+
+		for _, key := range keys {
+			err = errors.Join(err, tx.Delete(key))
+		}
+		return err
+	}))
+
+	s.errorIs(errOf(s.vault.Gate.Ready(ctx)), gate.ErrWrongStore)
+	s.errorIs(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrWrongStore)
+	for _, err := range []error{s.read(holder), errOf(holder.Holder(ctx)), errOf(holder.Revoke(ctx, g.Name))} {
+		s.equal("reason", grant.ReasonOf(err), vault.Unavailable)
+	}
+}
+
+// Without customers there is nothing to lose, so a start on new, empty stores succeeds.
+func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.InBubble(t)
+		s := storeScene{&scene{TB: t, World: w}, w.Stores}
+		s.vault = w.Vault(func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
+		s.start(s.configWith(noStores))
+	})
+}

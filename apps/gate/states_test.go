@@ -1,0 +1,380 @@
+package gate_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+)
+
+// suspendable is a root zone that can suspend all countries.
+type suspendable struct {
+	resolver.Trust
+	suspended atomic.Bool
+}
+
+func (z *suspendable) Registry(ctx context.Context, c registry.Country) (resolver.Registry, error) {
+	if z.suspended.Load() {
+		return resolver.Registry{}, &resolver.Error{Kind: resolver.Suspended, Detail: "suspended by the board"}
+	}
+	return z.Trust.Registry(ctx, c)
+}
+
+// outcomes has the reason that each action gets. An empty one is a success.
+type outcomes struct {
+	token, read, add  grant.Reason // the company gets a token, reads and appends
+	deposit, place    grant.Reason // the holder deposits a grant, and creates a place
+	own, list, revoke grant.Reason // the holder reads a file, lists the grants, and revokes one
+}
+
+// grantRefused has one reason for all that needs a grant.
+func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
+
+// and returns o, overridden by the refusals in more.
+func (o outcomes) and(more outcomes) outcomes {
+	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
+		cmp.Or(more.place, o.place), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
+}
+
+// allButRevoking has one reason for all that needs the passport's proof.
+func allButRevoking(r grant.Reason) outcomes { return grantRefused(r).and(outcomes{place: r, own: r}) }
+
+// lockedOut has one reason for all that the holder does.
+func lockedOut(r grant.Reason) outcomes {
+	return outcomes{deposit: r, place: r, own: r, list: r, revoke: r}
+}
+
+// editStrand changes Alice's strand, at the gate and in her passport.
+func (s *scene) editStrand(change func(*registry.Strand)) {
+	strand := s.strand.Strand
+	change(&strand)
+	d := must(registry.NewDisclosure(strand))
+	must(s.holder().Disclose(s.Context(), strand.ID, d.Text))
+	s.alice.Swap(s.strand.Digest, d.Digest)
+	s.strand = d
+}
+
+// retire retires the key with this index as of some time ago. Alice's key 0 signs grants, and key 1 authenticates.
+func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
+	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
+	r.Update()
+}
+
+// down returns a step after which a record's registry has been unreachable for some time.
+func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
+	return func(s *scene) {
+		s.World.Fail(id(s), gatetest.Down)
+		s.Pass(lasting)
+	}
+}
+
+func alice(s *scene) registry.ID    { return s.alice.ID }
+func shop(s *scene) registry.ID     { return s.shop.ID }
+func provider(s *scene) registry.ID { return s.vault.ID }
+
+const (
+	unreachable  = grant.CountryUnreachable
+	unauthorised = vault.Unauthorised
+)
+
+// states are all states of passport, key, strand, provider, grantee and country. A passport between two
+// countries is in the tests of package grant.
+var states = []struct {
+	name  string
+	enter func(*scene)
+	want  outcomes
+}{
+	{"all is well", func(*scene) {}, outcomes{}},
+	{"passport deactivated", func(s *scene) { s.alice.Deactivate() }, grantRefused(grant.PassportInactive).and(lockedOut(unauthorised))},
+
+	{"grant key removed", func(s *scene) {
+		s.alice.Keys = s.alice.Keys[1:]
+		s.alice.Update()
+	}, grantRefused(grant.KeyGone)},
+	{"another key under its id", func(s *scene) {
+		s.alice.Keys = s.alice.Keys[1:]
+		s.alice.Grant = s.alice.AddKey("grant-1", registry.UseGrant, jws.Ed25519)
+	}, outcomes{token: grant.KeyGone, read: grant.KeyGone, add: grant.KeyGone}},
+	{"grant key under another id", func(s *scene) {
+		s.alice.Keys[0].ID, s.alice.Grant.KeyID = "new", "new"
+		s.alice.Update()
+	}, outcomes{}},
+	{"grant key retired before the deposit", func(s *scene) { s.retire(s.alice.Record, 0, time.Hour) }, grantRefused(grant.KeyGone)},
+	{"grant key retired after the deposit", func(s *scene) { s.retire(s.alice.Record, 0, 0) }, outcomes{deposit: grant.KeyGone}},
+	{"auth key retired", func(s *scene) { s.retire(s.alice.Record, 1, 0) }, lockedOut(unauthorised)},
+	{"grantee's key retired", func(s *scene) { s.retire(s.shop.Record, 0, 0) },
+		outcomes{token: unauthorised, read: grant.KeyGone, add: grant.KeyGone}},
+
+	// Swap replaces one strand of the passport by another, or by none if the second digest is empty.
+	{"strand removed", func(s *scene) { s.alice.Swap(s.strand.Digest, "") },
+		grantRefused(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
+	{"strand with a new tag", func(s *scene) { s.editStrand(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
+	{"strand with one more class", func(s *scene) {
+		s.editStrand(func(d *registry.Strand) { d.Class = []string{gatetest.Purchases, gatetest.Health} })
+	}, grantRefused(grant.ClassChanged)},
+	{"edit undone", func(s *scene) {
+		before := s.strand
+		s.editStrand(func(d *registry.Strand) { d.Class = nil })
+		s.alice.Swap(s.strand.Digest, before.Digest)
+	}, outcomes{}},
+	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.Block(s.Context(), s.alice.ID, true)) },
+		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, place: vault.Blocked})},
+
+	{"provider suspended", func(s *scene) { s.vault.Accredit(registry.OrgSuspended, 1) },
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+	{"provider revoked", func(s *scene) { s.vault.Accredit(registry.OrgRevoked, 1) },
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+	{"provider deactivated", func(s *scene) { s.vault.Deactivate() },
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+	{"provider's key retired", func(s *scene) { s.retire(s.vault.Record, 0, 0) },
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+
+	{"grantee suspended", func(s *scene) { s.shop.Accredit(registry.OrgSuspended, 1) }, grantRefused(grant.GranteeInactive)},
+	{"grantee revoked", func(s *scene) { s.shop.Accredit(registry.OrgRevoked, 1) }, grantRefused(grant.GranteeInactive)},
+	{"grantee deactivated", func(s *scene) { s.shop.Deactivate() }, grantRefused(grant.GranteeInactive).and(outcomes{token: unauthorised})},
+	// A new epoch of accreditation (2 instead of 1) means that the company has a new owner.
+	{"grantee sold", func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) }, grantRefused(grant.EpochChanged)},
+	{"grantee has changed its use", func(s *scene) {
+		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, gatetest.Health)
+		s.shop.Update()
+	}, grantRefused(grant.UseNotAccredited)},
+	{"grantee has added a use", func(s *scene) {
+		s.shop.Uses = append(s.shop.Uses, registry.Purpose{Purpose: []string{gatetest.Purpose}, Class: []string{gatetest.Health}})
+		s.shop.Update()
+	}, outcomes{}},
+
+	// Anything new needs a proof from the last 5 minutes, reading under a grant one from the last hour, and revoking one
+	// from the last day.
+	{"holder's country away for 2 minutes", down(alice, time.Minute), outcomes{}},
+	{"holder's country away for 10 minutes", down(alice, 10*time.Minute),
+		outcomes{add: unreachable, deposit: unreachable, place: unreachable, own: unreachable}},
+	{"holder's country away for 2 hours", down(alice, 2*time.Hour), allButRevoking(unreachable)},
+	{"holder's country away for 25 hours", down(alice, 25*time.Hour), grantRefused(unreachable).and(lockedOut(unreachable))},
+	{"grantee's country away for 10 minutes", down(shop, 10*time.Minute), outcomes{add: unreachable, deposit: unreachable}},
+	{"grantee's country away for 2 hours", down(shop, 2*time.Hour), grantRefused(unreachable)},
+	{"provider's country away for 10 minutes", down(provider, 10*time.Minute),
+		outcomes{add: unreachable, deposit: unreachable, place: unreachable}},
+	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{place: unreachable})},
+	{"holder's country lies", func(s *scene) { s.World.Fail(s.alice.ID, gatetest.Lying) }, allButRevoking(grant.Unverifiable)},
+	{"country suspended", func(s *scene) { s.vault.Config.Trust.(*suspendable).suspended.Store(true) },
+		allButRevoking(grant.CountrySuspended)},
+	{"a restart while all countries are away", func(s *scene) {
+		for _, id := range []registry.ID{s.alice.ID, s.shop.ID, s.vault.ID} {
+			s.World.Fail(id, gatetest.Down)
+		}
+		s.vault.Serve(s.vault.Sibling())
+	}, allButRevoking(unreachable)},
+}
+
+// Alice has given a shop a grant to read and append. In each state, all eight actions must have the listed outcomes.
+func TestEveryStateAgainstEveryAction(t *testing.T) {
+	t.Parallel()
+	for _, state := range states {
+		t.Run(state.name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} })
+				ctx := t.Context()
+				g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+				shop := s.shopSession(g)
+				began := s.Now()
+				must(shop.Token(ctx))
+
+				// Enter the state, and try each action.
+				state.enter(s)
+				s.Refresh()
+				if s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
+					shop = s.shopSession(g)
+				}
+
+				reason := func(err error) grant.Reason {
+					if err != nil && grant.ReasonOf(err) == "" {
+						t.Fatalf("got the error %v, want one with a reason", err)
+					}
+					return grant.ReasonOf(err)
+				}
+
+				got := outcomes{
+					token:   reason(errOf(s.shopSession(g).Token(ctx))),
+					read:    reason(s.read(shop)),
+					add:     reason(errOf(shop.Append(ctx, s.path, textUpload("more")))),
+					deposit: reason(errOf(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant))))),
+					place:   reason(errOf(s.holder().Place(ctx, "new", ""))),
+					own:     reason(s.read(s.holder())),
+					list:    reason(errOf(s.holder().Holder(ctx))),
+					revoke:  reason(errOf(s.holder().Revoke(ctx, g.Name))),
+				}
+
+				if got != state.want {
+					t.Errorf("\ngot      %+v\nexpected %+v", got, state.want)
+				}
+			})
+		})
+	}
+}
+
+// A thief with the holder's phone replaces the passport's keys, and destroys the files. A recovery of the passport makes the
+// grants work again, and the gate's trash has the files.
+func TestTheftAndRecovery(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		ctx := t.Context()
+		g := s.giveGrant(nil)
+		ownKeys := slices.Clone(s.alice.Keys)
+		health := s.alice.AddStrand(s.vault, "health", registry.Granted, gatetest.Health).Strand.Path
+		s.noError(s.put("b.txt", "hers"))
+
+		s.alice.Keys = nil
+		stolen := s.alice.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
+		thief := s.vault.Client().As(stolen, vault.ScopeHolder)
+		s.noError(thief.Delete(ctx, s.path, "a.txt"))
+		s.noError(thief.Put(ctx, s.path, "b.txt", textUpload("ruined")))
+		s.noError(thief.DeletePlace(ctx, "health", health))
+		s.wantReason(grant.KeyGone, s.read(s.shopSession(g)))
+
+		// Three days later, the thief begins an upload.
+		s.Pass(3 * day)
+		s.noError(s.vault.Gate.Sweep(ctx))
+		thief = s.vault.Client().As(stolen, vault.ScopeHolder)
+		content, sender := io.Pipe()
+		late := make(chan error)
+		must(thief.Holder(ctx))
+		go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
+		must(sender.Write(make([]byte, 1000)))
+		synctest.Wait() // the gate is reading
+
+		// The holder recovers the passport, and undeletes everything.
+		s.alice.Keys = ownKeys
+		s.alice.Update()
+		holder := s.holder()
+		for _, d := range must(holder.Deleted(ctx)) {
+			s.noError(holder.Undelete(ctx, d.ID))
+		}
+		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // at once: the holder's sign-in has refreshed the cached record
+
+		sender.Close()
+		if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
+			t.Fatalf("the thief's unfinished upload: got %v, want KeyGone or Unreachable", err)
+		}
+		s.noError(s.read(s.shopSession(g)))
+		s.equal("content of b.txt", must(s.get(holder, "b.txt")), "hers")
+		s.equal("name", must(holder.Files(ctx, health))[0].Name, "a.txt")
+	})
+}
+
+// A signed assertion gets one token. It is refused afterwards, even by a second gate on the same store.
+func TestClientAssertionCannotBeReplayed(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		form := tokenForm(vault.ScopeOf(s.giveGrant(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
+		status := func() int {
+			answer, _ := s.post(form)
+			return answer.StatusCode
+		}
+
+		s.equal("status of the first use", status(), http.StatusOK)
+		s.equal("status of the replay", status(), http.StatusUnauthorized)
+		sibling := s.vault.Sibling()
+		s.vault.Serve(sibling)
+
+		for range 4 { // until well after the assertion has expired
+			s.noError(sibling.Sweep(t.Context()))
+			s.equal("status of a replay at the second gate", status(), http.StatusUnauthorized)
+			s.Pass(55 * time.Second)
+		}
+	})
+}
+
+func TestTokenExpires(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		shop := s.shopSession(s.giveGrant(nil))
+		must(shop.Token(t.Context()))
+		s.Pass(gate.TokenLife)
+		answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
+		s.equal("HTTP status", answer.StatusCode, http.StatusUnauthorized)
+		s.equal("WWW-Authenticate", answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
+	})
+}
+
+func TestUnknownGrantsCauseNoLookup(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := s.giveGrant(nil)
+		stranger := s.Company(nil)
+
+		// Another company's grant and one that does not exist get the same response.
+		var answers []string
+		for _, name := range []grant.Name{g.Name, grant.Name(jws.NameOf(nil))} {
+			_, body := s.post(tokenForm(vault.ScopeOf(name), must(grant.Assert(stranger.Signer, s.vault.URL, s.Now()))))
+			answers = append(answers, body)
+		}
+
+		s.equal("response", answers[0], answers[1])
+		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
+	})
+}
+
+func TestRateLimitsPerClientAddress(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		ctx := t.Context()
+		g := s.giveGrant(nil)
+
+		// The address has a budget of one registry lookup.
+		s.vault.Config.LimitLoopback = true
+		s.vault.Config.Limits.LookupsPerSecond = 1e-6
+		s.vault.Serve(s.vault.Sibling())
+		must(s.Passport().At(s.vault).Token(ctx))
+		stranger := s.Passport()
+		s.wantReason(vault.RateLimited, errOf(stranger.At(s.vault).Token(ctx)))
+		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
+
+		holder := s.holder()
+		s.noError(s.read(holder)) // a customer gets the cached record
+		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
+		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // hides who is a customer
+
+		// Now it has a budget of one request. A revocation is exempt.
+		s.vault.Config.Limits.RequestsPerSecond = 1e-6
+		s.vault.Serve(s.vault.Sibling())
+		s.noError(s.read(holder))
+		s.wantReason(vault.RateLimited, s.read(holder))
+		s.noError(errOf(holder.Revoke(ctx, g.Name)))
+	})
+}
+
+func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		impostor := s.Provider(s.vault.URL)
+		s.wantReason(vault.WrongGate, errOf(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
+	})
+}
+
+// When the provider registers a new URL, the running gate serves under it without a restart.
+func TestGateFollowsItsEndpoint(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := s.giveGrant(nil)
+		s.vault.URL += "people/data/"
+		s.vault.Endpoints[0].URL = s.vault.URL
+		s.vault.Update()
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+		s.equal("issuer", s.vault.Gate.Issuer(), s.vault.URL)
+	})
+}

@@ -1,0 +1,215 @@
+//go:build e2e
+
+package gate_test
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage/bucket"
+	"github.com/dcann/dcann/apps/storage/postgres"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// TestTwoGatesOnPostgresAndABucket runs two gates that share nothing but the servers. They take turns at the
+// provider's address, as behind a load balancer.
+func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
+	endpoint := storagetest.S3(t)
+	database := storagetest.Postgres(t)
+	connect := func(t *testing.T, c *gate.Config, url string) {
+		rows := must(postgres.Open(t.Context(), url))
+		blobs := must(bucket.Open(t.Context(), "s3://vault/"+t.Name(), bucket.Options{Endpoint: endpoint}))
+		t.Cleanup(func() { storagetest.Must(t, errors.Join(rows.Close(), blobs.Close())) })
+		c.Rows = rows
+		c.Blobs = blobs
+	}
+
+	for name, test := range map[string]func(*scene, [2]*gate.Gate){
+		"files":      func(s *scene, _ [2]*gate.Gate) { checkGrantLifecycle(s) },
+		"replay":     checkReplayAtSibling,
+		"revocation": checkRevocationAtSibling,
+		"backup":     checkRestoreToLocalStores,
+		"shapes":     func(s *scene, _ [2]*gate.Gate) { checkShapes(s) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			url := database(t)
+			s := sceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
+			connect(t, &s.vault.Config, url)
+			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+			s.roundRobin(gates)
+			test(s, gates)
+		})
+	}
+
+	// A restore watches the bucket for half a minute, so the rules run at once, with few connections each.
+	var running sync.WaitGroup
+	defer running.Wait()
+	rules := maps.Clone(storeRules)
+	rules["restored copy"] = checkCopyLosesNoFile
+
+	for name, rule := range rules {
+		test := func(t *testing.T) {
+			rule(storeSceneIn(gatetest.New(t), func(c *gate.Config) {
+				if c.Rows == nil {
+					rows := must(postgres.Open(t.Context(), database(t)+"&pool_max_conns=3"))
+					t.Cleanup(func() { rows.Close() })
+					c.Rows = rows
+				}
+				if c.Blobs == nil {
+					blobs := must(bucket.Open(t.Context(), "s3://vault/"+storagetest.Name(), bucket.Options{Endpoint: endpoint}))
+					t.Cleanup(func() { blobs.Close() })
+					c.Blobs = blobs
+				}
+			}))
+		}
+		running.Go(func() { t.Run(name, test) })
+	}
+
+	running.Go(func() {
+		t.Run("pg_dump", func(t *testing.T) {
+			url := database(t)
+			s := storeSceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
+			checkDumpLosesNoFile(s, func() gate.Config {
+				drill := database(t)
+				storagetest.CopyDatabase(t, url, drill)
+				c := s.withNewJournal(s.vault.Config)
+				connect(t, &c, drill)
+				return c
+			})
+		})
+	})
+
+	t.Run("move", func(t *testing.T) {
+		rows := must(postgres.Open(t.Context(), database(t)))
+		t.Cleanup(func() { rows.Close() })
+		checkMigration(journalSceneIn(gatetest.New(t), nil), rows)
+	})
+}
+
+// checkReplayAtSibling sends one client assertion to both gates, eight times at once. Only one request may get a token.
+func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
+	g := s.giveGrant(nil)
+	for range 5 {
+		form := tokenForm(vault.ScopeOf(g.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
+		var tokens, refusals atomic.Int64
+		var wg sync.WaitGroup
+		for i := range 8 {
+			wg.Go(func() {
+				w := httptest.NewRecorder()
+				r := httptest.NewRequest("POST", s.vault.URL+vault.PathToken, strings.NewReader(form.Encode()))
+				r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+				gates[i%2].ServeHTTP(w, r)
+				if w.Code == http.StatusOK {
+					tokens.Add(1)
+				} else if strings.Contains(w.Body.String(), "used before") {
+					refusals.Add(1)
+				}
+			})
+		}
+		wg.Wait()
+		s.equal("tokens", tokens.Load(), int64(1))
+		s.equal("refusals", refusals.Load(), int64(7))
+	}
+}
+
+// checkRevocationAtSibling lets clients read in a loop at both gates. A read that begins after Revoke has returned must fail.
+func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
+	g := s.giveGrant(nil)
+	token := must(s.shopSession(g).Token(s.Context())).AccessToken
+	var answered atomic.Bool
+	var reading, clients sync.WaitGroup
+	for i := range 8 {
+		reading.Add(1)
+		clients.Go(func() {
+			for first, late := true, false; !late; first = false {
+				late = answered.Load()
+				w := httptest.NewRecorder()
+				r := httptest.NewRequest("GET", s.vault.URL+s.path+"/a.txt", nil)
+				r.Header.Set("Authorization", "Bearer "+token)
+				serveOrAbort(gates[i%2], w, r)
+				if first && w.Body.String() != "hello" {
+					s.Errorf("first read at gate %d: got %d %s, want hello", i%2, w.Code, w.Body)
+				}
+				if late && !errors.Is(vault.Refusal(w.Result()), grant.Revoked) {
+					s.Errorf("read at gate %d after the revocation: got %d %s, want %v", i%2, w.Code, w.Body, grant.Revoked)
+				}
+				if first {
+					reading.Done()
+				}
+			}
+		})
+	}
+	reading.Wait()
+	_, err := s.holder().Revoke(s.Context(), g.Name)
+	answered.Store(true)
+	clients.Wait()
+	s.noError(err)
+	s.equal("receipts", s.events(s.holder()), "granted read revoked")
+}
+
+// serveOrAbort lets a handler abort its answer, as a server does. A revocation aborts a slow read.
+func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	defer func() {
+		if cause := recover(); cause != nil && cause != http.ErrAbortHandler {
+			panic(cause)
+		}
+	}()
+	h.ServeHTTP(w, r)
+}
+
+// checkRestoreToLocalStores moves the provider from the servers to a file and a directory.
+func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
+	var backup bytes.Buffer
+	s.noError(gates[1].Backup(s.Context(), &backup, true))
+	c := &s.vault.Config
+	c.Rows, c.Blobs = nil, nil
+	s.Stores(c)
+	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{})))
+	s.vault.Serve(s.vault.Sibling())
+	s.Refresh() // assertions from before a restore are refused
+	s.noError(s.read(s.holder()))
+}
+
+func TestRevocationSurvivesPostgresFailover(t *testing.T) {
+	pair := storagetest.PostgresPair(t)
+	rows := must(postgres.Open(t.Context(), pair.URL))
+	t.Cleanup(func() { rows.Close() })
+	s := sceneIn(gatetest.New(t), func(c *gate.Config) {
+		c.Rows = rows
+		c.Revocations = filepath.Join(t.TempDir(), "journal")
+	})
+
+	g := s.giveGrant(nil)
+	shop := s.signedIn(s.shopSession(g))
+	s.noError(s.read(shop))
+
+	// The standby takes over without the revocation. Only the gate's journal has it.
+	pair.Lag(t)
+	must(s.holder().Revoke(t.Context(), g.Name))
+	pair.Failover(t)
+	var err error
+	testkit.Eventually(t, "the gate finds the new primary", func() bool {
+		err = s.read(shop)
+		return err == nil || errors.Is(err, grant.Revoked)
+	})
+
+	s.wantReason(grant.Revoked, err)
+	s.Pass(3 * time.Second)
+
+	// The holder is told of one period in which writes may have been lost.
+	s.equal("lost spans", len(s.lostSpans()), 1)
+}

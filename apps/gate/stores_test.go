@@ -1,0 +1,104 @@
+package gate_test
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A gate can keep the files at an upstream server, here WebDAV. Files there that it cannot serve are counted as omitted.
+func TestGateInFrontOfWebDAVServer(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		root := t.TempDir()
+		behind := upstreamOf(t, webDAV(root))
+		habitsOf(t, behind)
+		s := checkUpstream(gatetest.InBubble(t), behind)
+
+		// Files that were put on the server directly, under names that the gate cannot serve.
+		for _, name := range []string{"report%202026.pdf", "notes.meta"} {
+			s.noError(os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
+		}
+		if _, omitted, err := s.holder().Walk(t.Context(), s.path); omitted != 2 {
+			t.Errorf("Walk: got %d omitted files, error %v; want 2", omitted, err)
+		}
+	})
+}
+
+// habitsOf returns the quirks that "dcann gate check" reports of a server. All of its checks must pass.
+func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
+	for _, f := range v.Check(t.Context()) {
+		habits += f.Test + ": " + f.Habit + "\n"
+		if f.Err != nil {
+			t.Fatalf("%s: %v", f.Test, f.Err)
+		}
+	}
+	return habits
+}
+
+// checkUpstream puts a gate in front of a file server, and runs the checks that every such server must pass.
+func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
+	s := sceneIn(w, func(c *gate.Config) { c.Upstream = behind })
+	t := w.T
+	checkGrantLifecycle(s)
+
+	// Names that a Solid server would interpret are refused.
+	s.wantReason(vault.Invalid, s.put(".acl", "anybody may read"))
+	s.wantReason(vault.Invalid, errOf(s.get(s.holder(), "a.txt.meta")))
+
+	// Deleting a place removes its files from the server.
+	other := must(s.holder().Place(t.Context(), "other", ""))
+	s.noError(s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
+	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
+	s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
+	s.equal("upstream items after the deletion", len(must(behind.List(t.Context(), other.Path))), 0)
+
+	for _, step := range []func(*scene){
+		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
+	} {
+		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
+		step(s)
+	}
+
+	s.Refresh()
+	return s
+}
+
+// checkGrantLifecycle takes a grant through its life, with each kind of request that reaches the contents.
+func checkGrantLifecycle(s *scene) {
+	const name = "2026/märz; 5%.txt"
+	ctx := s.Context()
+	large := strings.Repeat("0123456789", 150_000)
+	s.noError(s.put(name, large))
+	g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+	shop := s.shopSession(g)
+
+	// The company reads. The scene's folder starts with a.txt, which contains "hello".
+	s.wantReason(vault.NotFound, errOf(s.get(shop, "none.txt")))
+	s.equal("content is intact", must(s.get(shop, name)) == large, true)
+	answer, part := s.send(shop, "GET", s.path+"/a.txt", "", "Range", "bytes=1-3")
+	s.equal("HTTP status", answer.StatusCode, http.StatusPartialContent)
+	s.equal("range", part, "ell")
+	s.equal("Content-Security-Policy", answer.Header.Get("Content-Security-Policy"), "sandbox")
+
+	// The company appends, and the holder deletes and overwrites.
+	added := must(shop.Append(ctx, s.path, textUpload("an invoice"))).File
+	s.equal("content", must(s.get(s.holder(), added)), "an invoice")
+	s.noError(s.holder().Delete(ctx, s.path, added))
+	s.noError(s.put(name, "shorter"))
+	files := must(shop.Files(ctx, s.path))
+	s.equal("listed files", len(files), 2)
+	s.equal("new size is listed", slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == name && f.Size == 7 }), true)
+
+	s.noError(errOf(s.holder().Revoke(ctx, g.Name)))
+	s.wantReason(grant.Revoked, s.read(shop))
+	s.equal("receipts", s.events(s.holder()), "granted read appended revoked")
+}

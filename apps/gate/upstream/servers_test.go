@@ -1,0 +1,184 @@
+package upstream
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"golang.org/x/net/webdav"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+)
+
+var must = storagetest.Must
+
+// serve starts a server, and returns its URL.
+func serve(t testing.TB, h http.HandlerFunc) string {
+	server := httptest.NewServer(h)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func newVault(t testing.TB, base string, o Options) *Vault {
+	v, err := New(base, o)
+	must(t, err)
+	return v
+}
+
+// forward sends a request through v.Forward. headers has names and values in turn.
+func forward(v *Vault, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
+	w := httptest.NewRecorder()
+	r := httptest.NewRequest(method, "/ignored?query=1", strings.NewReader(body))
+	for pair := range slices.Chunk(headers, 2) {
+		r.Header.Add(pair[0], pair[1])
+	}
+	return w, v.Forward(w, r, path)
+}
+
+// wantStatus calls forward, and expects this status.
+func wantStatus(t *testing.T, v *Vault, status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+	t.Helper()
+	w, err := forward(v, method, path, body, headers...)
+	if err != nil || w.Code != status {
+		t.Fatalf("%s %s: %d, %v; want %d", method, path, w.Code, err, status)
+	}
+	return w
+}
+
+func TestWebDAV(t *testing.T) {
+	dav := &webdav.Handler{Prefix: "/my dav", FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()}
+	base := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer gate" {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		dav.ServeHTTP(w, r)
+	})
+
+	// The credential has a byte order mark and a CRLF, as a Windows editor saves it. Both must be ignored.
+	checkAllOperations(t, newVault(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
+	if _, err := newVault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
+		t.Errorf("List without the credential: got %v, want an error about the credential", err)
+	}
+}
+
+// A proxy answers 404 during an outage, so an existing file looks new. The cleanup after the failed PUT must not delete it.
+func TestFailedPutDeletesNothingDuringOutage(t *testing.T) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == "DELETE":
+			t.Error("a file that only seemed to be new was deleted")
+		case r.URL.Path != "/":
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}), Options{})
+
+	if _, _, err := v.Put(t.Context(), "s/", "a", Upload{Body: strings.NewReader("x"), Size: 1}); err == nil {
+		t.Error("Put during the outage succeeded, want an error")
+	}
+}
+
+// A gate that is killed during an upload leaves a scratch file.
+func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
+	root := t.TempDir()
+	v := newVault(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
+	must(t, os.Mkdir(filepath.Join(root, "s"), 0o700))
+	old, recent := scratchName(), scratchName()
+
+	for name, age := range map[string]time.Duration{old: 2 * scratchMaxAge, recent: time.Hour} {
+		path := filepath.Join(root, "s", name)
+		must(t, os.WriteFile(path, nil, 0o600))
+		must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))
+	}
+
+	items, err := v.ListAll(t.Context(), "s/")
+	must(t, err)
+	if left, _ := os.ReadDir(filepath.Join(root, "s")); len(items) > 0 || len(left) != 1 || left[0].Name() != recent {
+		t.Errorf("listed %v, left %v; want nothing listed, and only the recent file left", items, left)
+	}
+	if err := v.Create(t.Context(), "s/"+old, "", http.NoBody); !errors.Is(err, ErrPath) {
+		t.Errorf("Create under a scratch name: got %v, want ErrPath", err)
+	}
+}
+
+// checkAllOperations does all that a gate does with a vault.
+func checkAllOperations(t *testing.T, v *Vault) {
+	// list expects the items of a folder, each as "NAME SIZE".
+	list := func(dir string, want ...string) {
+		t.Helper()
+		items, err := v.List(t.Context(), dir)
+		var got []string
+		for _, item := range items {
+			got = append(got, fmt.Sprint(item.Name, " ", item.Size))
+			if time.Since(item.Modified).Abs() > time.Hour {
+				t.Errorf("%s: got the modification time %v, want about now", item.Name, item.Modified)
+			}
+		}
+
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("List(%q) = %q, %v; want %q", dir, got, err, want)
+		}
+	}
+
+	// Write and list.
+	const odd = "a b;c?d#e%2Ff+ü&:.txt"
+	list("s/k/")
+	wantStatus(t, v, 404, "GET", "s/k/"+odd, "")
+	wantStatus(t, v, 201, "PUT", "s/k/"+odd, "0123456789", "Content-Type", "text/plain")
+	wantStatus(t, v, 201, "PUT", "s/k/x y/z/empty", "")
+	wantStatus(t, v, 201, "PUT", "s/other/kept", "1")
+	list("s/k/", odd+" 10", "x y/ 0")
+	list("s/k/x y/z", "empty 0")
+
+	// Read.
+	w := wantStatus(t, v, 200, "GET", "s/k/"+odd, "")
+	if w.Body.String() != "0123456789" || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/plain") {
+		t.Errorf("GET: got %q with the headers %v, want 0123456789 as text/plain", w.Body, w.Header())
+	}
+	wantStatus(t, v, 304, "GET", "s/k/"+odd, "", "If-None-Match", w.Header().Get("ETag"))
+	wantStatus(t, v, 200, "HEAD", "s/k/"+odd, "")
+	w = wantStatus(t, v, 206, "GET", "s/k/"+odd, "", "Range", "bytes=2-4")
+	if w.Body.String() != "234" || w.Header().Get("Content-Range") != "bytes 2-4/10" {
+		t.Errorf("GET of a range: got %q with the headers %v, want 234 as bytes 2-4/10", w.Body, w.Header())
+	}
+	if err := v.Create(t.Context(), "s/k/"+odd, "", strings.NewReader("other")); !errors.Is(err, ErrExists) {
+		t.Errorf("Create of a file that exists: got %v, want ErrExists", err)
+	}
+	list("s/k/", odd+" 10", "x y/ 0")
+	wantStatus(t, v, 204, "DELETE", "s/k/"+odd, "")
+
+	// Concurrent creates race to make the same folders.
+	var wg sync.WaitGroup
+	for _, name := range []string{"a", "b", "c", "d"} {
+		wg.Go(func() {
+			if err := v.Create(t.Context(), "s/k/new/deep/"+name, "text/plain", strings.NewReader(name)); err != nil {
+				t.Errorf("concurrent Create of %s: %v", name, err)
+			}
+		})
+	}
+	wg.Wait()
+	tooLarge := errors.New("too large")
+	broken := io.MultiReader(strings.NewReader(strings.Repeat("x", 100_000)), iotest.ErrReader(tooLarge))
+	if err := v.Create(t.Context(), "s/k/broken/e", "", broken); !errors.Is(err, tooLarge) {
+		t.Errorf("Create with a body that fails: got %v, want %v", err, tooLarge)
+	}
+	list("s/k/new/deep/", "a 1", "b 1", "c 1", "d 1")
+
+	// RemoveAll can be repeated, and spares other folders.
+	must(t, v.RemoveAll(t.Context(), "s/k/new/"))
+	must(t, v.RemoveAll(t.Context(), "s/k/new/"))
+	list("s/k/new/")
+	must(t, v.RemoveAll(t.Context(), "s/k/x y"))
+	wantStatus(t, v, 404, "GET", "s/k/x y/z/empty", "")
+	list("s/other/", "kept 1")
+}

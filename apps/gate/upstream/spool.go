@@ -1,0 +1,64 @@
+package upstream
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"syscall"
+
+	"github.com/dcann/dcann/apps/storage"
+)
+
+// inMemory is the size up to which an upload is buffered in memory.
+const inMemory = 64 << 10
+
+// spool reads body to its end, and returns a copy with its size. A large copy is a temporary file in dir, which Close
+// removes.
+func spool(dir string, body io.Reader) (io.ReadCloser, int64, error) {
+	var head bytes.Buffer
+	size, err := io.CopyN(&head, body, inMemory+1)
+	if err == io.EOF {
+		return io.NopCloser(&head), size, nil
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("cannot read the upload: %w", err)
+	}
+
+	whole, size, err := spoolToFile(dir, io.MultiReader(&head, body))
+	if errors.Is(err, syscall.ENOSPC) {
+		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", err)
+	}
+	return whole, size, nil
+}
+
+// spoolToFile copies r to a temporary file in dir, and rewinds that file.
+func spoolToFile(dir string, r io.Reader) (io.ReadCloser, int64, error) {
+	f, err := os.CreateTemp(dir, "upload")
+	if err != nil {
+		return nil, 0, err
+	}
+	_ = os.Remove(f.Name()) // so that a crash leaves nothing; Windows refuses while the file is open
+
+	size, err := io.Copy(f, r)
+	if err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		_ = spooled{f}.Close()
+		return nil, 0, err
+	}
+	return spooled{f}, size, nil
+}
+
+// spooled is a temporary file that is removed when it is closed.
+type spooled struct{ *os.File }
+
+func (s spooled) Close() error {
+	defer os.Remove(s.Name())
+	return s.File.Close()
+}

@@ -1,0 +1,272 @@
+// Package upstream is the gate's client for an existing storage server behind it, the upstream: a WebDAV server, a Solid
+// server, or any store that speaks GET, PUT and DELETE. The type Vault represents that server.
+//
+// The gate decides who may do what. This package makes sure that the upstream learns nothing about the client except the
+// request itself, and the client nothing about the upstream except the file. Put and Delete verify what the upstream does,
+// and Check reports its quirks.
+//
+// A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// DefaultTimeout is the default of Options.Timeout.
+const DefaultTimeout = time.Minute
+
+const (
+	maxPath       = 2048
+	maxCredential = 16 << 10 // bytes of Options.AuthorizationFile
+)
+
+var (
+	// ErrPath says that a path is not clean, or contains a name that has a special meaning to the upstream. It is the
+	// client's fault, and no request was sent.
+	ErrPath = errors.New("this name cannot be used in the vault")
+	// ErrExists says that Create found a file.
+	ErrExists = errors.New("the file exists")
+	// ErrTimeout says that the upstream made no progress for Options.Timeout.
+	ErrTimeout = errors.New("the vault does not answer: its upstream storage server timed out")
+)
+
+// Options configures a Vault. All fields are optional.
+type Options struct {
+	// Authorization is the gate's own credential, as the value of that header.
+	Authorization string
+	// AuthorizationFile replaces Authorization by the content of a file, which is read again when it changes.
+	AuthorizationFile string
+	// Transport defaults to one that keeps many idle connections and uses no proxy.
+	Transport http.RoundTripper
+	// Timeout is how long a request may make no progress. A transfer that progresses may take any time.
+	Timeout time.Duration
+	// Spool is the directory in which an upload is buffered completely, if its length is unknown or the upstream has no
+	// MOVE. The default is os.TempDir.
+	Spool string
+}
+
+// Vault is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
+// space. They are meant for the provider's log: they never contain the credential, but may contain the upstream's address.
+type Vault struct {
+	base       url.URL // its path ends in a slash
+	options    Options
+	credential *pemfile.Watched[string]
+	writes     *writeState
+}
+
+// New returns a client for the upstream whose root is the URL base. It sends no request.
+func New(base string, o Options) (*Vault, error) {
+	u, err := url.Parse(strings.TrimSpace(base))
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	onlyHostAndPath := isHTTP && u.User == nil && !strings.ContainsAny(base, "?#")
+	if !onlyHostAndPath || u.Host == "" {
+		return nil, errors.New("the upstream URL is invalid: write the upstream as https://HOST/PATH/, without user, password, " +
+			"query or fragment")
+	}
+
+	if !strings.HasSuffix(u.Path, "/") {
+		u = u.JoinPath("/")
+	}
+	u.Path = "/" + strings.TrimPrefix(u.Path, "/")
+	u.RawPath = u.EscapedPath()
+
+	credential, err := o.watchCredential()
+	if err != nil {
+		return nil, err
+	}
+
+	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
+	if o.Transport == nil {
+		t := outbound.New(nil)
+		t.Proxy = nil
+		t.MaxIdleConnsPerHost = 256
+		t.TLSHandshakeTimeout = o.Timeout
+		// Apache and Node close an idle connection after 5 s. An upload on a connection that they are closing cannot be
+		// retried.
+		t.IdleConnTimeout = 4 * time.Second
+		o.Transport = outbound.Failover(t)
+	}
+	return &Vault{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
+}
+
+// watchCredential accepts a file that is empty from the start. One that becomes empty is probably being rewritten.
+func (o Options) watchCredential() (*pemfile.Watched[string], error) {
+	hadCredential := false
+	return pemfile.Watch(o.AuthorizationFile, func() (string, error) {
+		credential, err := o.readCredential()
+		if err != nil {
+			return "", err
+		}
+		if credential == "" && hadCredential {
+			return "", fmt.Errorf("upstream-auth-file: %w", cause.FileEmpty)
+		}
+
+		hadCredential = credential != ""
+		return credential, nil
+	})
+}
+
+func (o Options) readCredential() (string, error) {
+	credential := o.Authorization
+	if o.AuthorizationFile != "" {
+		text, err := input.ReadFile(o.AuthorizationFile, maxCredential)
+		if err != nil {
+			return "", fmt.Errorf("upstream-auth-file: %w", err)
+		}
+		credential = string(text)
+	}
+
+	credential = strings.TrimSpace(strings.TrimPrefix(credential, "\ufeff")) // an editor may add a byte order mark
+	if strings.ContainsFunc(credential, unicode.IsControl) {
+		return "", errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
+	}
+	return credential, nil
+}
+
+// Warnings says if Options.AuthorizationFile has become unusable.
+func (v *Vault) Warnings() []string { return v.credential.Warnings("upstream-auth-file") }
+
+// CheckPath returns ErrPath for a path that the methods of Vault reject.
+func CheckPath(path string) error {
+	trimmed := strings.TrimSuffix(path, "/")
+	hasReserved := slices.ContainsFunc(strings.Split(trimmed, "/"), reserved)
+	if len(path) > maxPath || !fs.ValidPath(trimmed) || hasReserved {
+		return fmt.Errorf("%w: %.80q", ErrPath, path)
+	}
+	return nil
+}
+
+// reserved reports whether a file with this name could change the upstream's access control, as Solid's .acl files and
+// Apache's .htaccess do. It also matches other spellings that a server would take for such a name. Windows ignores case,
+// trailing dots and spaces, and the suffix "::$DATA". Solid servers store the resource "x" in a file such as "x$.ttl".
+func reserved(name string) bool {
+	name = strings.ToLower(strings.TrimRight(name, ". "))
+	if name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") {
+		return true
+	}
+	if strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }) {
+		return true
+	}
+	return slices.ContainsFunc(reservedEndings, func(ending string) bool { return strings.HasSuffix(name, ending) })
+}
+
+var reservedEndings = []string{".acl", ".acr", ".meta", ".htaccess"}
+
+// urlOf returns the URL of a path. It escapes each segment separately, so that semicolons are escaped too: some servers
+// truncate a name at a semicolon.
+func (v *Vault) urlOf(path string) *url.URL {
+	names := strings.Split(path, "/")
+	for i, name := range names {
+		names[i] = url.PathEscape(name)
+	}
+	u := v.base
+	u.Path += path
+	u.RawPath += strings.Join(names, "/")
+	return &u
+}
+
+// request is a request to the upstream.
+type request struct {
+	method, path string
+	header       http.Header // send adds to it
+	body         io.Reader   // nil for none
+	length       int64       // of body; -1 if unknown
+}
+
+// send makes one request, and follows no redirect. The caller must close the response body. After that, r.body is no longer
+// read.
+func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
+	if r.header == nil {
+		r.header = http.Header{}
+	}
+	r.header["Accept-Encoding"] = []string{"identity"} // otherwise the transport would request gzip, and decompress it
+	r.header["User-Agent"] = []string{"dcann-gate"}
+	if credential := v.credential.Value(); credential != "" {
+		r.header["Authorization"] = []string{credential}
+	}
+
+	ctx, idle := newIdleTimer(ctx, v.options.Timeout)
+	req := &http.Request{Method: r.method, URL: v.urlOf(r.path), Header: r.header}
+	if r.body != nil && r.length != 0 {
+		idle.upload = &upload{idleTimer: idle, from: r.body}
+		req.Body = idle.upload
+		req.ContentLength = r.length
+	} else {
+		// With this key, net/http retries a request of any method if its idle connection was closed. A nil value is not sent.
+		r.header["Idempotency-Key"] = nil
+	}
+
+	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))
+	if err != nil {
+		if ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+		bodyErr := idle.end()
+		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(bodyErr, err))
+	}
+
+	idle.timer.Stop()
+	resp.Body = &download{idleTimer: idle, from: resp.Body}
+	return resp, nil
+}
+
+// status makes a request, and returns only its status. It retries a request without a body for a few seconds while the
+// resource has a WebDAV lock, as when two uploads create the same folder.
+func (v *Vault) status(ctx context.Context, r request) (int, error) {
+	for pause := 5 * time.Millisecond; ; pause *= 2 {
+		resp, err := v.send(ctx, r)
+		if err != nil {
+			return 0, err
+		}
+		discard(resp)
+		if resp.StatusCode != http.StatusLocked || r.body != nil || pause > 3*time.Second {
+			return resp.StatusCode, nil
+		}
+
+		if !timeutil.Sleep(ctx, pause) {
+			return 0, ctx.Err()
+		}
+	}
+}
+
+// discard drains a short response body and closes it, so that the connection can be reused.
+func discard(resp *http.Response) {
+	_, _ = io.CopyN(io.Discard, resp.Body, 16<<10)
+	_ = resp.Body.Close()
+}
+
+// unexpected returns the error for a status that is not the client's fault.
+func unexpected(method string, status int) error {
+	err := fmt.Errorf("the upstream answered %s with %d %s", method, status, http.StatusText(status))
+	switch {
+	case status == http.StatusInsufficientStorage:
+		return fmt.Errorf("%w: %w", storage.ErrFull, err)
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		return fmt.Errorf("%w: check the gate's credential for the upstream storage server, "+
+			"and the permissions of that account", err)
+	case status/100 == 3:
+		return fmt.Errorf("%w: the gate follows no redirect, so put the storage server's final URL in the setting 'upstream'", err)
+	}
+	return err
+}
+
+// succeeded reports whether a status means success. 207 does not, because it lists the parts of a write that failed.
+func succeeded(status int) bool { return status/100 == 2 && status != http.StatusMultiStatus }

@@ -1,0 +1,319 @@
+package upstream
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/apps/storage"
+)
+
+// The server and the caller each send many headers, with the values "vault" and "caller". Only ETag and If-Match may pass.
+func TestOnlyListedHeadersPass(t *testing.T) {
+	seen := make(chan *http.Request, 1)
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		seen <- r
+		for _, name := range []string{
+			"Set-Cookie", "Access-Control-Allow-Origin", "WWW-Authenticate", "Link", "Location", "Content-Location", "Refresh",
+			"Content-Security-Policy", "Cache-Control", "X-Accel-Redirect", "Wac-Allow", "ETag",
+		} {
+			w.Header().Set(name, "vault")
+		}
+
+		w.Header()["Content-Type"] = nil
+		fmt.Fprint(w, "<html>")
+	})+"/root/", Options{Authorization: "Bearer gate"})
+
+	headers := []string{"If-Match", "caller"}
+	for _, name := range []string{
+		"Authorization", "Proxy-Authorization", "DPoP", "Cookie", "Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "Origin",
+		"X-HTTP-Method-Override", "X-Original-URL", "Destination", "Link", "Slug", "Depth", "If", "Upgrade", "User-Agent",
+	} {
+		headers = append(headers, name, "caller")
+	}
+
+	w := wantStatus(t, v, 200, "GET", "s/%2e%2e/a b;c", "a body", append(headers, "Connection", "Authorization")...)
+	r := <-seen
+	want := "map[Accept-Encoding:[identity] Authorization:[Bearer gate] If-Match:[caller] User-Agent:[dcann-gate]]"
+	if got := fmt.Sprint(r.Header); got != want {
+		t.Errorf("request headers: got %s, want %s", got, want)
+	}
+	if want := "/root/s/%252e%252e/a%20b%3Bc"; r.RequestURI != want {
+		t.Errorf("request URI: got %s, want %s", r.RequestURI, want)
+	}
+	if r.ContentLength != 0 {
+		t.Errorf("request body: got %d bytes, want none", r.ContentLength)
+	}
+
+	want = "map[Content-Length:[6] Content-Type:[application/octet-stream] Etag:[vault]]"
+	if got := fmt.Sprint(w.Header()); got != want {
+		t.Errorf("response headers: got %s, want %s", got, want)
+	}
+}
+
+// A path never reaches the server if it is malformed or too long, could leave its folder, or names a file that servers
+// interpret, such as .acl, .meta or .htaccess.
+func TestRefusedPaths(t *testing.T) {
+	v := newVault(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
+	for _, path := range []string{
+		"", "/", ".", "/s", "s//a", "s/..", "s/../a", "s/./a", "s/.. /a", `s/..\a`, "s/a\x00", "s/a\r\nX: y", "s/\xc0\xae",
+		"s/.acl", "s/a.acl", "s/a.ACL", "s/a.acr", "s/.meta", "s/a.meta/b", "s/.acl/", "s/a.acl. ", "s/a.acl$.ttl", "s/.acl::$DATA",
+		"s/.htaccess", strings.Repeat("a/", 2000) + "a",
+	} {
+		_, get := forward(v, "GET", path, "")
+		_, put := forward(v, "PUT", path, "x")
+		_, list := v.List(t.Context(), path)
+		for _, err := range []error{get, put, list, v.Create(t.Context(), path, "", http.NoBody), v.RemoveAll(t.Context(), path)} {
+			if !errors.Is(err, ErrPath) {
+				t.Errorf("path %.30q: got %v, want ErrPath", path, err)
+			}
+		}
+	}
+
+	if _, err := forward(v, "PUT", "s/folder/", "x"); !errors.Is(err, ErrPath) {
+		t.Errorf("PUT of a folder: got %v, want ErrPath", err)
+	}
+	if _, err := forward(v, "MOVE", "s/a", ""); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("MOVE: got %v, want ErrUnsupported", err)
+	}
+}
+
+// New refuses all but plain HTTP(S) URLs, and its errors do not repeat the secret, here "hunter2".
+func TestRefusedSettings(t *testing.T) {
+	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
+		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("New(%q) = %v, want an error without the password", base, err)
+		}
+	}
+
+	if _, err := New("https://v", Options{Authorization: "a\nhunter2"}); err == nil || strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("credential of two lines: got %v, want an error without the credential", err)
+	}
+}
+
+// Statuses about the file itself are passed on, without the server's body or headers. Redirects and the server's own
+// failures become errors.
+func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
+	var status atomic.Int64
+	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			return
+		}
+		w.Header().Set("Location", elsewhere)
+		http.Error(w, "a stack trace", int(status.Load()))
+	}), Options{})
+
+	passed := []int{404, 409, 412, 416}
+	for _, code := range append([]int{207, 301, 302, 307, 308, 401, 403, 407, 500, 503, 507}, passed...) {
+		status.Store(int64(code))
+		for _, method := range []string{"GET", "PUT", "DELETE"} {
+			w, err := forward(v, method, "s/a", "x")
+			if wantPassed := slices.Contains(passed, code); (err == nil) != wantPassed {
+				t.Errorf("%s, status %d: got error %v, want the status passed on: %t", method, code, err, wantPassed)
+			}
+			if err == nil && w.Code != code {
+				t.Errorf("%s: got status %d, want %d", method, w.Code, code)
+			}
+			if w.Body.Len() > 0 || len(w.Header()) > 0 {
+				t.Errorf("%s, status %d: got the body %q, headers %v; want neither", method, code, w.Body, w.Header())
+			}
+			if errors.Is(err, storage.ErrFull) != (code == 507) {
+				t.Errorf("%s, status %d: got %v, want ErrFull exactly for 507", method, code, err)
+			}
+		}
+
+		if _, err := v.List(t.Context(), "s/"); (err == nil) != (code == 404) {
+			t.Errorf("List, status %d: got %v, want success exactly for 404", code, err)
+		}
+	}
+}
+
+// If the server breaks off, the client must see an error and not a shorter file.
+func TestForwardAbortsTruncatedResponse(t *testing.T) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
+		panic(http.ErrAbortHandler)
+	}), Options{})
+
+	resp, err := http.Get(serve(t, func(w http.ResponseWriter, r *http.Request) { _ = v.Forward(w, r, "s/a") }))
+	must(t, err)
+	defer resp.Body.Close()
+	if body, err := io.ReadAll(resp.Body); err == nil {
+		t.Errorf("%d bytes arrived as if they were the whole file", len(body))
+	}
+}
+
+type transport func(*http.Request) (*http.Response, error)
+
+func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+// TestPlainStore has a store that knows only GET, HEAD, PUT and DELETE of files. It answers 404 for its root, and
+// keeps the beginning of a file for which it has no space.
+func TestPlainStore(t *testing.T) {
+	var files sync.Map
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		content, exists := files.Load(r.URL.Path)
+		switch {
+		case r.Method == "PUT":
+			body, _ := io.ReadAll(r.Body)
+			files.Store(r.URL.Path, string(body))
+			if len(body) > inMemory {
+				w.WriteHeader(http.StatusInsufficientStorage)
+			}
+		case !slices.Contains([]string{"GET", "HEAD", "DELETE"}, r.Method):
+			w.WriteHeader(http.StatusMethodNotAllowed)
+		case !exists:
+			w.WriteHeader(http.StatusNotFound)
+		case r.Method == "DELETE":
+			files.Delete(r.URL.Path)
+		default:
+			w.(http.Flusher).Flush() // so the answer has no length
+			fmt.Fprint(w, content)
+		}
+	}), Options{})
+
+	must(t, v.Ping(t.Context()))
+	must(t, v.Create(t.Context(), "s/a", "", strings.NewReader("a")))
+	if err := v.Create(t.Context(), "s/b", "", strings.NewReader(strings.Repeat("b", 2*inMemory))); !errors.Is(err, storage.ErrFull) {
+		t.Errorf("Create in a full store: got %v, want ErrFull", err)
+	}
+
+	wantStatus(t, v, 404, "GET", "s/b", "")
+	if items, err := v.List(t.Context(), "s/"); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("List: %v, %v; want no empty listing of a folder with a file", items, err)
+	}
+	must(t, v.Delete(t.Context(), "s/", "a", nil))
+	wantStatus(t, v, 404, "GET", "s/a", "")
+}
+
+// The timeout limits each silence of the server, and not the whole transfer.
+func TestTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// slowly returns a reader that pauses before each byte.
+		slowly := func(text string, pause time.Duration, r *http.Request) io.Reader {
+			source := iotest.OneByteReader(strings.NewReader(text))
+			return readerFunc(func(p []byte) (int, error) {
+				select {
+				case <-time.After(pause):
+					return source.Read(p)
+				case <-r.Context().Done():
+					return 0, r.Context().Err()
+				}
+			})
+		}
+
+		v := newVault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
+			if r.Body != nil {
+				_, _ = io.ReadAll(r.Body)
+			}
+			if r.URL.Path == "/silent" {
+				<-r.Context().Done()
+			}
+			pause := map[string]time.Duration{"/slow": DefaultTimeout / 2, "/stalled": time.Hour}[r.URL.Path]
+			return &http.Response{StatusCode: 200, Body: io.NopCloser(slowly("0123456789", pause, r))}, r.Context().Err()
+		})})
+
+		began := time.Now()
+		if _, err := forward(v, "GET", "silent", ""); !errors.Is(err, ErrTimeout) || time.Since(began) != DefaultTimeout {
+			t.Errorf("silent server: got %v after %v, want ErrTimeout after %v", err, time.Since(began), DefaultTimeout)
+		}
+		if w, err := forward(v, "GET", "stalled", ""); err == nil || len(w.Header()) > 0 {
+			t.Errorf("server that stalls after its headers: got %v, headers %v; want an error, no headers", err, w.Header())
+		}
+		if w := wantStatus(t, v, 200, "GET", "slow", ""); w.Body.Len() != 10 {
+			t.Errorf("slow server: got %q, want all 10 bytes", w.Body)
+		}
+
+		r := httptest.NewRequest("PUT", "/", nil)
+		r.Body = io.NopCloser(slowly("abc", time.Hour, r))
+		r.ContentLength = 3
+		if err := v.Forward(httptest.NewRecorder(), r, "file"); err != nil {
+			t.Errorf("slow caller: got %v, want success", err)
+		}
+	})
+}
+
+// listings has the same folder, s/k/, in the formats of WebDAV and of Solid.
+var listings = map[string]string{
+	"WebDAV with full URLs and properties that are missing": `<?xml version="1.0"?><d:multistatus xmlns:d="DAV:">
+		<d:response><d:href>http://inner/s/k</d:href></d:response>
+		<d:response><d:href>http://inner/s/k/sub</d:href>
+			<d:propstat><d:prop><d:resourcetype><d:collection/></d:resourcetype></d:prop></d:propstat></d:response>
+		<d:response><d:href>/s/k/a%20b</d:href>
+			<d:propstat><d:prop><d:getcontentlength>7</d:getcontentlength>
+				<d:getlastmodified>Fri, 02 Jan 2026 03:04:05 GMT</d:getlastmodified></d:prop></d:propstat>
+			<d:propstat><d:prop><d:getcontentlength/></d:prop></d:propstat></d:response>
+		<d:response><d:href>/s/k/.acl</d:href></d:response>
+		<d:response><d:href>/s/k/sub/deeper</d:href></d:response></d:multistatus>`,
+	"compact JSON-LD": `{"@context":{"size":"stat:size"},"@graph":[{"@id":"","ldp:contains":[{"@id":"sub/"},"a%20b",".meta"]},
+		{"@id":"a%20b","size":7,"dct:modified":{"@value":"2026-01-02T04:04:05+01:00"}}]}`,
+}
+
+func parseListing(text string) ([]Item, error) {
+	parse := parseContainer
+	if strings.HasPrefix(text, "<") {
+		parse = parseMultistatus
+	}
+	v, _ := New("https://vault.invalid", Options{})
+	items, err := v.readListing(&http.Response{Body: io.NopCloser(strings.NewReader(text))}, "s/k/", parse)
+	return usable(items), err
+}
+
+// Both formats yield the same items. The folder itself, deeper items, and .acl and .meta files are left out.
+func TestListings(t *testing.T) {
+	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
+	for name, text := range listings {
+		if got, err := parseListing(text); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, %v; want %v", name, got, err, want)
+		}
+	}
+
+	// Each bad listing maps to a part of its error.
+	for text, want := range map[string]string{
+		`{"contains":"../other/a"}`:           "outside the requested folder",
+		`<html></html>`:                       "multistatus",
+		`{"contains":[`:                       "EOF",
+		`"` + strings.Repeat("x", maxListing): "more than 32 MiB",
+	} {
+		if got, err := parseListing(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.30s: %v, %v; want %q", text, got, err, want)
+		}
+	}
+}
+
+// Whatever a server sends, the items are valid direct children of the folder, in ascending order.
+func FuzzListing(f *testing.F) {
+	for text := range maps.Values(listings) {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		items, _ := parseListing(text)
+		for i, item := range items {
+			if CheckPath(item.Name) != nil || parent(item.Name) != "" {
+				t.Errorf("item %d: got the name %q, want a valid one directly in the folder", i, item.Name)
+			}
+			if item.Size < 0 {
+				t.Errorf("item %d: got the size %d, want at least 0", i, item.Size)
+			}
+			if i > 0 && items[i-1].Name >= item.Name {
+				t.Errorf("item %d: got %q after %q, want ascending names", i, item.Name, items[i-1].Name)
+			}
+		}
+	})
+}

@@ -1,0 +1,68 @@
+//go:build e2e
+
+package gate_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+)
+
+// TestUpstreamContract puts a gate in front of real file servers.
+func TestUpstreamContract(t *testing.T) {
+	t.Parallel()
+	for _, server := range []struct {
+		name   string
+		start  func(testing.TB) string
+		habits []string // the server's quirks, which "dcann gate check" must report
+	}{
+		{name: "nginx", start: storagetest.Nginx, habits: []string{"ignores If-None-Match", `".dot"`}},
+		{name: "Apache", start: storagetest.Apache, habits: []string{"labels .gz", "deletes a folder"}},
+		{name: "sabre", start: storagetest.Sabre, habits: []string{"loses a body without a length"}},
+		{name: "rclone", start: storagetest.Rclone, habits: []string{`"CASE"`}},
+		{name: "Solid", start: storagetest.Solid, habits: []string{"has no MOVE", `"a:b"`}},
+	} {
+		t.Run(server.name, func(t *testing.T) {
+			t.Parallel()
+			base := server.start(t)
+			whole := must(upstream.New(base, upstream.Options{}))
+			habits := habitsOf(t, whole)
+			t.Log(habits)
+			if slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
+				t.Errorf("got the habits %q, want among them %q", habits, server.habits)
+			}
+
+			// The gate gets the folder vault/, so that the test can remove it later.
+			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
+			s := checkUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
+
+			// A Solid server gets a check of its Turtle listing instead of the checks of shapes (types of records).
+			if server.name != "Solid" { // shapes do not depend on the server, and Solid is too slow for so many requests
+				checkShapes(s)
+				s.Refresh()
+			} else {
+				answer, listing := s.send(s.shopSession(s.giveGrant(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
+				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
+					t.Errorf("Turtle listing: got %s %v\n%s\nwant 200 with ldp:contains, and no Link",
+						answer.Status, answer.Header, listing)
+				}
+			}
+
+			// The server loses the customers' folders.
+			s.noError(whole.RemoveAll(t.Context(), "vault/s/"))
+			s.Refresh()
+			checkUpstreamDataLoss(s)
+
+			// Then it loses the gate's whole folder, which the gate must not create again.
+			s.Refresh()
+			s.noError(whole.RemoveAll(t.Context(), "vault/"))
+			checkUpstreamOutage(s)
+			s.equal("listed files", len(must(whole.ListAll(t.Context(), "vault/"))), 0)
+		})
+	}
+}

@@ -1,0 +1,435 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/apps/holder/lifecycle"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+const day = 24 * 3600 // seconds
+
+// Answer is the holder's response to a request.
+type Answer struct {
+	Link string `json:"link"` // the URL that delivers the response to the company
+	*Grant
+
+	SignedIn bool `json:"signedIn,omitzero"` // Link signs the holder in; Grant may then be nil, new or reused
+}
+
+// Yes reports whether the holder approved the request.
+func (a Answer) Yes() bool { return a.Grant != nil || a.SignedIn }
+
+// Consent issues grants. It shows a request to the holder, prompts for approval, and signs the grant.
+type Consent struct {
+	device   *Device
+	record   *record
+	parties  *parties
+	gates    *gates
+	store    *grantStore
+	grants   *Grants
+	links    *Links
+	vaults   *Vaults
+	deposits *deposits
+}
+
+// check verifies a request before it is shown to the holder, and returns the company that signed it.
+func (cs *Consent) check(ctx context.Context, r *grant.Request) (grant.Party, error) {
+	company, err := cs.parties.party(ctx, r.Company)
+	if err != nil {
+		return company, err
+	}
+	err = r.Check(company, cs.device.now())
+	if errors.Is(err, registry.Invalid) { // the request has expired, which is not the user's mistake
+		err = grant.Errorf(grant.Expired, "%v", err)
+	}
+	return company, err
+}
+
+// question returns the fields that all grants for a request have in common. See sameQuestion.
+func question(r *grant.Request) *grant.Content {
+	return &grant.Content{Grantee: grant.Grantee{ID: r.Company}, Nonce: r.Nonce}
+}
+
+// Deny declines a request. It revokes an earlier approval whose deposit was never confirmed, even if the request has
+// expired. If an earlier approval was confirmed, Deny only prints a warning.
+func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
+	if err := cs.deposits.withdraw(ctx, question(r)); err != nil {
+		return Answer{}, err
+	}
+	if _, err := cs.check(ctx, r); err != nil {
+		return Answer{}, err
+	}
+
+	brief, cancel := context.WithTimeout(ctx, formerPatience)
+	defer cancel()
+	given, _ := cs.grants.List(brief) // declining must work even if a vault is unreachable
+	for _, g := range given {
+		if g.toRevoke() && sameQuestion(&g.grant.Content, question(r)) {
+			cs.device.say("WARNING: you have approved this request before, and declining now does not undo that: "+
+				"grant %s stays until you revoke it", g.Name)
+		}
+	}
+
+	return Answer{Link: r.Denied()}, nil
+}
+
+// Approve shows a request, and issues a grant if the holder approves it. If names is nil, it selects all strands that
+// the request covers. A life of 0 and an empty since default to the requested values. A sign-in reuses a live grant
+// that covers the request.
+func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days, since string,
+	showing Showing) (Answer, error) {
+	answer, err := cs.ask(ctx, r, names, life, since, showing)
+	if err != nil {
+		return answer, err
+	}
+	if !answer.Yes() {
+		return answer, cs.deposits.withdraw(ctx, question(r))
+	}
+	cs.deposits.told(answer.Grant)
+	return answer, nil
+}
+
+func (cs *Consent) ask(ctx context.Context, r *grant.Request, names []string, life registry.Days, since string,
+	showing Showing) (Answer, error) {
+	company, err := cs.check(ctx, r)
+	if err != nil {
+		return Answer{}, err
+	}
+	who := fmt.Sprintf("%s (%s, accredited in country %s)", company.Record.Name, company.Record.Domain, r.Company.Country())
+
+	if r.SignInAlone() {
+		chosen := names != nil || life != 0 || since != ""
+		if chosen || showing.Links != nil || showing.Claims != nil {
+			return Answer{}, invalid("%s asks only for a sign-in, so you cannot choose what to grant", company.Record.Name)
+		}
+		return cs.confirmSignIn(r, who, nil)
+	}
+
+	ask, err := narrowed(r.Ask, company.Record.Name, life, since)
+	if err != nil {
+		return Answer{}, err
+	}
+
+	g, found, err := cs.covering(ctx, r, company)
+	if err != nil {
+		return Answer{}, err
+	}
+	if found && cs.decided(g, r.Ask) {
+		if err := g.checkKept(names, life, since); err != nil {
+			return Answer{}, err
+		}
+		return cs.confirmSignIn(r, who, g)
+	}
+
+	if r.SignIn {
+		strands, month := cs.propose(r, g)
+		if names == nil {
+			names = strands
+		}
+		ask.Since = cmp.Or(since, month)
+	}
+	return cs.grantAnew(ctx, r, ask, who, company.Epoch, names, showing)
+}
+
+// grantAnew shows the request as narrowed by the holder's choices, and deposits a new grant if the holder approves it.
+func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.Ask, company string, epoch uint64, names []string,
+	showing Showing) (Answer, error) {
+	links, err := cs.links.show(ctx, r.Links, showing)
+	if err != nil {
+		return Answer{}, err
+	}
+
+	p, err := cs.pickFor(r.Ask, names)
+	var empty registry.Strand
+	noneToPick := r.SignIn && names == nil && !r.LinksAlone()
+	if noneToPick && cs.record.unsure == nil && len(cs.record.providers()) > 0 {
+		empty = cs.emptyStrand(r.Ask)
+		p = picked{provider: empty.Provider, names: []string{empty.ID}}
+		err = nil
+	}
+	if err != nil {
+		return Answer{}, err
+	}
+
+	s, err := cs.gates.active(ctx, p.provider)
+	if err != nil {
+		return Answer{}, err
+	}
+	gives, err := cs.preview(ctx, s, p, ask.Permission)
+	if err != nil {
+		return Answer{}, err
+	}
+	if empty.ID != "" {
+		gives = append(gives, "You have none of this data. A yes adds the empty strand "+empty.ID+" to your passport.")
+	}
+	if r.SignIn {
+		gives = append(gives, "A yes also signs you in. "+samePassport)
+	}
+
+	lines := slices.Concat(inWords(company+" asks", p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
+		cs.parties.shownLines(&grant.Content{Links: links}), gives, cs.hasAlready(ctx, r.Company, p.provider))
+	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
+		return Answer{Link: r.Denied()}, err
+	}
+
+	if empty.ID != "" {
+		added, err := cs.vaults.Add(ctx, empty, "")
+		if err != nil {
+			return Answer{}, err
+		}
+		p.paths = []string{added.Path}
+	}
+
+	c := r.Approve(p.provider, p.paths, epoch, ask.Life, s.Gate.Now())
+	c.Links = links
+	c.Since = ask.Since
+	g, err := cs.deposit(ctx, c)
+	if err != nil {
+		return Answer{}, err
+	}
+
+	if len(r.Shapes) > 0 {
+		g.asked = &r.Since
+		cs.store.keep(g)
+	}
+
+	if r.SignIn {
+		return cs.signIn(r, g)
+	}
+	return Answer{Link: r.Approved(g.grant), Grant: g}, nil
+}
+
+// narrowed applies the holder's shorter lifetime and later first month to ask. It rejects values that would widen the
+// request.
+func narrowed(ask grant.Ask, company string, life registry.Days, since string) (grant.Ask, error) {
+	switch {
+	case life > ask.Life:
+		return ask, invalid("%s asks for %d days of access: you can give fewer days, but not %d", company, ask.Life, life)
+	case since != "" && len(ask.Shapes) == 0:
+		return ask, invalid("you cannot limit the grant to records since a given month, "+
+			"because the company %s does not ask for dated records", company)
+	case since != "" && since < ask.Since:
+		return ask, invalid("%s asks for records since %s: you can choose a later month, but %s is an earlier one",
+			company, ask.Since, since)
+	}
+	ask.Life = cmp.Or(life, ask.Life)
+	ask.Since = cmp.Or(since, ask.Since)
+	return ask, nil
+}
+
+// preview checks that the vault can enforce a permission, and describes the records that it would expose.
+func (cs *Consent) preview(ctx context.Context, s *vault.Session, strands picked, p grant.Permission) ([]string, error) {
+	if err := cs.gates.requireFeatures(ctx, strands.provider, p); err != nil {
+		return nil, err
+	}
+	return wouldGive(ctx, s, strands.paths, p)
+}
+
+// picked is a selection of strands in one vault.
+type picked struct {
+	provider     registry.ID
+	names, paths []string
+}
+
+// pickFor selects the strands for a request. A grant that has only identity links is deposited at the vault that stores
+// the links.
+func (cs *Consent) pickFor(ask grant.Ask, names []string) (picked, error) {
+	if !ask.LinksAlone() {
+		return cs.pick(names, ask.Permission)
+	}
+	if names != nil {
+		return picked{}, invalid("the request asks only for identity links, so you cannot grant a strand")
+	}
+	d, err := cs.record.strand(LinksStrand)
+	return picked{provider: d.Strand.Provider, names: []string{LinksStrand}}, err
+}
+
+func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err error) {
+	if names == nil {
+		for _, d := range cs.record.strands() {
+			if p.Covers(d.Strand.Class) {
+				names = append(names, d.Strand.ID)
+			}
+		}
+	}
+
+	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
+	if names == nil {
+		return out, advice.NoFittingStrand.Of(registry.Errorf(registry.NotFound,
+			"the request is for %s, and you have no strand that holds only such data", classes))
+	}
+
+	out.names = unique(names)
+	for _, name := range out.names {
+		d, err := cs.record.strand(name)
+		switch {
+		case err != nil:
+			return out, err
+		case !p.Covers(d.Strand.Class):
+			return out, invalid("strand %s has no class, or a data class that the grant does not cover. The grant covers only: %s",
+				name, classes)
+		case out.provider != "" && out.provider != d.Strand.Provider:
+			return out, invalid("the strands %s are in several vaults, but a grant covers only one vault: choose among them",
+				strings.Join(out.names, ", "))
+		}
+		out.provider = d.Strand.Provider
+		out.paths = append(out.paths, d.Strand.Path)
+	}
+	return out, nil
+}
+
+// Publish lets anyone read public strands under a licence, if the holder confirms. shapes and since may be empty.
+func (cs *Consent) Publish(ctx context.Context, names []string, licence string, life registry.Days, shapes []string,
+	since string) (*Grant, error) {
+	p := grant.Permission{Actions: []grant.Action{grant.Read}, Terms: &grant.Terms{URI: licence}, Shapes: shapes, Since: since}
+	for _, name := range names {
+		d, err := cs.record.strand(name)
+		if err != nil {
+			return nil, err
+		}
+		if d.Strand.Visibility != registry.Public {
+			return nil, advice.StrandNotPublic.Of(invalid("strand %s is not public, "+
+				"and an open grant (one that lets anyone read) can cover only public strands", name), name)
+		}
+		p.Class = unique(append(p.Class, d.Strand.Class...))
+	}
+
+	strands, err := cs.pick(names, p)
+	if err != nil {
+		return nil, err
+	}
+	s, err := cs.gates.active(ctx, strands.provider)
+	if err != nil {
+		return nil, err
+	}
+
+	now := s.Gate.Now()
+	c := grant.Content{Aud: strands.provider, Grantee: grant.Grantee{ID: grant.Anyone}, Iat: now.Unix(),
+		Exp: now.Unix() + int64(life)*day, Paths: strands.paths, Permission: p}
+	if _, err := cs.sign(c); err != nil { // report an invalid licence before the prompt
+		return nil, err
+	}
+
+	gives, err := cs.preview(ctx, s, strands, p)
+	if err != nil {
+		return nil, err
+	}
+	lines := inWords("An open grant", strands.names, cs.parties.nameOf(ctx, c.Aud), c.Words(), false)
+	err = cs.device.agree(append(lines, gives...), "Do you grant this?")
+	if errors.Is(err, walletdir.ErrDeclined) {
+		if withdrawErr := cs.deposits.withdraw(ctx, &c); withdrawErr != nil {
+			return nil, withdrawErr
+		}
+		return nil, err
+	}
+	if err != nil {
+		return nil, err
+	}
+	return cs.deposit(ctx, c)
+}
+
+func (cs *Consent) sign(c grant.Content) (*Grant, error) {
+	by, err := cs.record.signer(cs.record.keys.grant, registry.UseGrant)
+	if err != nil {
+		return nil, err
+	}
+	g, err := c.Sign(by)
+	if err != nil {
+		return nil, err
+	}
+	return cs.store.parse(g.Text())
+}
+
+// deposit signs a grant and sends it to its gate with deposits.give.
+func (cs *Consent) deposit(ctx context.Context, c grant.Content) (*Grant, error) {
+	g, err := cs.sign(c)
+	if err != nil {
+		return nil, err
+	}
+	return cs.deposits.give(ctx, g)
+}
+
+// Resume reinstates a grant that a restored vault has paused or lost, if the holder confirms. If another device has
+// replaced a lost grant, the successor stays in force, and the wallet drops the lost grant.
+func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
+	if err := g.checkReissuable(); err != nil {
+		return err
+	}
+	if g.Status == lifecycle.Unknown {
+		if _, err := cs.grants.at(ctx, g.Provider); err != nil {
+			return err
+		}
+	}
+
+	if g.Status != string(grant.Paused) && g.Status != lifecycle.Missing {
+		return registry.Errorf(registry.Conflict, "grant %s is %s: only one that is paused or missing needs to be confirmed",
+			g.Name, g.Status)
+	}
+
+	if err := cs.device.agree(g.Lines(), "Does this grant still hold?"); err != nil {
+		return err
+	}
+
+	refusal := cs.grants.send(ctx, g)
+	switch {
+	case g.Status != lifecycle.Missing || !vault.Refused(refusal):
+	case errors.Is(refusal, grant.Revoked):
+		dropErr := cs.grants.drop(ctx, g, refusal)
+		return errors.Join(refusal, dropErr)
+	case errors.Is(refusal, grant.Replaced), errors.Is(refusal, grant.NotYours) && cs.grants.heirOf(g) != nil:
+		if err := cs.grants.drop(ctx, g, refusal); err != nil {
+			return err
+		}
+		if len(cs.store.successors[g.Name]) == 0 {
+			cs.device.say("WARNING: this grant was replaced, but none of your vaults lists the new grant: " +
+				"confirm the new grant on the device where you signed it")
+		}
+		return nil
+	}
+	return refusal
+}
+
+// AcceptOffer is like Approve, for an offer. If the holder declines, there is no response to send to the company, and
+// the error is ErrDeclined. If a grant in force already accepts the offer, the Answer contains that grant.
+func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []string, life registry.Days,
+	since string) (Answer, error) {
+	r := o.Request()
+	given, unreached := cs.grants.List(ctx) // for an unreachable vault, List returns the locally saved grants
+	for _, g := range given {
+		if !g.Ended() && g.Grantee == o.Company && g.grant.OfferID() == o.ID {
+			if _, err := cs.check(ctx, r); err != nil {
+				return Answer{}, err
+			}
+			if unreached != nil && (g.Status == lifecycle.Unknown || g.revoking) {
+				return Answer{}, unreached
+			}
+			if since > g.Since {
+				return Answer{}, registry.Errorf(registry.Conflict,
+					"you have accepted this offer already, and shared records from earlier months than you chose now: "+
+						"to share less, revoke grant %s first",
+					g.Name)
+			}
+
+			cs.deposits.told(g)
+			cs.device.say("you have accepted this offer already")
+			return Answer{Link: r.Approved(g.grant), Grant: g}, nil
+		}
+	}
+
+	answer, err := cs.Approve(ctx, r, names, life, since, Showing{})
+	if err == nil && answer.Grant == nil {
+		return Answer{}, walletdir.ErrDeclined
+	}
+	return answer, err
+}

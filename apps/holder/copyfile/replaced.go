@@ -1,0 +1,71 @@
+package copyfile
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/internal/outfile"
+)
+
+// Replaced returns the files of an older copy that r lacks. It returns nil if r lacks anything else too, or if an
+// affected strand has moved or reports data loss. Ordinary edits and deletions on an upstream server cause such
+// differences, and saving only these files avoids keeping a full copy each time.
+func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
+	rest := r.Lacks(older, func(old *Strand, f File) bool {
+		if deleted(old, f) {
+			return true
+		}
+		if now := r.Strand(old.ID); now.Lossy || !now.samePlace(old) {
+			return false
+		}
+
+		if len(some) == 0 || some[len(some)-1].ID != old.ID {
+			some = append(some, &Strand{Strand: old.Strand})
+		}
+		last := some[len(some)-1]
+		last.Files = append(last.Files, f)
+		return true
+	})
+	if rest != (Lack{}) {
+		return nil
+	}
+	return some
+}
+
+// SaveReplaced writes the given files of r to a separate, verified archive next to path, and returns its name.
+func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) (string, error) {
+	w, err := Create(strings.TrimSuffix(path, filepath.Ext(path))+".replaced.zip", r.Passport, r.Made)
+	if err != nil {
+		return "", err
+	}
+	defer w.Close()
+
+	for _, from := range some {
+		damaged, err := r.Check(ctx, from)
+		if err != nil {
+			return "", err
+		}
+		if damaged != nil {
+			return "", fmt.Errorf("%s/%s is damaged", from.ID, damaged[0])
+		}
+
+		s := &Strand{Strand: from.Strand, Incomplete: "it has only the files that a later copy has replaced"}
+		w.Strands = append(w.Strands, s)
+		for _, f := range from.Files {
+			content, err := r.Content(f)
+			if err == nil {
+				err = w.AddFile(s, f, content)
+				content.Close()
+			}
+			if err != nil {
+				return "", err
+			}
+		}
+	}
+
+	return w.Commit(ctx, func(*Reader) (outfile.Verdict, error) {
+		return outfile.Verdict{Existing: outfile.Keep, Time: r.Made}, nil
+	})
+}

@@ -1,0 +1,174 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// deposits sends new grants to their gates. It records each grant in unanswered/NAME.json before sending it, and keeps
+// that note until a command has reported the result. If the response is lost, approving again resends the same grant,
+// and declining or choosing differently revokes it.
+type deposits struct {
+	device      *Device
+	store       *grantStore
+	grants      *Grants
+	revocations *Revocations
+}
+
+type depositNote struct {
+	V     int       `json:"v"`
+	Grant string    `json:"grant"`
+	Sent  time.Time `json:"sent"`
+}
+
+// inFlight is how long after sending a deposit may still reach its gate. The deposit's access token expires sooner than
+// that.
+const inFlight = 15 * time.Minute
+
+func (ds *deposits) path(name string) string {
+	return walletdir.Path(ds.device.Wallet.Dir, "unanswered", name)
+}
+
+// told deletes a grant's note once its outcome is known. g may be nil.
+func (ds *deposits) told(g *Grant) {
+	if g != nil {
+		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have no note
+	}
+}
+
+// sameQuestion reports whether two grants answer one request, or publish the same strands.
+func sameQuestion(a, b *grant.Content) bool {
+	return a.Grantee.ID == b.Grantee.ID && a.Nonce == b.Nonce && (!a.Open() || slices.Equal(a.Paths, b.Paths))
+}
+
+// sameAnswer reports whether two grants differ at most in when they were signed.
+func sameAnswer(a, b *grant.Content) bool {
+	sameParties := a.Aud == b.Aud && a.Grantee == b.Grantee
+	sameRequest := a.Nonce == b.Nonce && a.Replaces == b.Replaces
+	sameAccess := slices.Equal(a.Paths, b.Paths) && slices.Equal(a.Links, b.Links) && a.Permission.Equal(b.Permission)
+	sameLife := a.Exp == b.Exp || a.Exp-a.Iat == b.Exp-b.Iat
+
+	sameTerms := sameAccess && sameLife
+	return sameParties && sameRequest && sameTerms
+}
+
+// unanswered returns the unconfirmed grants for the same request as c that their gates have received, or may still
+// receive.
+func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
+	entries, err := hostfs.ReadDir(ds.path(""))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+
+	for _, entry := range entries {
+		if !strings.HasSuffix(entry.Name(), ".json") {
+			continue
+		}
+		var note depositNote
+		if err := walletdir.Read(ds.path(entry.Name()), &note); err != nil {
+			return nil, err
+		}
+		g, err := ds.store.parse(note.Grant)
+		if err != nil {
+			return nil, walletdir.Damaged(ds.path(entry.Name()), err)
+		}
+
+		if !sameQuestion(&g.grant.Content, c) {
+			continue
+		}
+		// A grant allows nothing if the passport has no strand at its vault. Skip that vault, which may be permanently
+		// gone.
+		if !slices.Contains(ds.store.record.providers(), g.Provider) {
+			continue
+		}
+
+		if _, err := ds.grants.at(ctx, g.Provider); err != nil {
+			return nil, fmt.Errorf("%w. Grant %s, which you approved earlier, may be in force", err, g.Name)
+		}
+		switch known := ds.store.byName[g.Name]; {
+		case known != nil && known.toRevoke():
+			list = append(list, known)
+		case known == nil && ds.device.Wallet.Now().Sub(note.Sent) < inFlight:
+			list = append(list, g)
+		default:
+			ds.told(g)
+		}
+	}
+	return list, nil
+}
+
+// withdraw revokes the unconfirmed grants for the same request as c.
+func (ds *deposits) withdraw(ctx context.Context, c *grant.Content) error {
+	earlier, err := ds.unanswered(ctx, c)
+	if err != nil {
+		return err
+	}
+	return ds.revoke(ctx, earlier)
+}
+
+func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
+	for _, g := range ds.grants.describe(ctx, earlier) {
+		ds.device.say("%s never confirmed the grant that you approved earlier, so that grant is withdrawn", g.Vault)
+		if _, err := ds.revocations.Revoke(ctx, g); err != nil {
+			return err
+		}
+		ds.told(g)
+	}
+	return nil
+}
+
+// give deposits a newly signed grant, and returns it. If an equivalent grant is already live or in flight, give uses
+// that grant instead.
+func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
+	want := &g.grant.Content
+	key := g.key
+
+	listed, err := ds.grants.currentAt(ctx, g.Provider)
+	if err != nil {
+		return nil, err
+	}
+	earlier, err := ds.unanswered(ctx, want)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, old := range slices.Concat(listed, earlier) {
+		unsent := ds.store.byName[old.Name] == nil && old.key == key
+		if sameAnswer(&old.grant.Content, want) && (old.Status == vault.Live || unsent) {
+			g = old
+			break
+		}
+	}
+	if err := ds.revoke(ctx, slices.DeleteFunc(earlier, func(old *Grant) bool { return old == g })); err != nil {
+		return nil, err
+	}
+
+	if g.Status != vault.Live {
+		err = ds.send(ctx, g)
+	}
+	if err != nil && !vault.Refused(err) {
+		return nil, fmt.Errorf("%w. Grant %s may be in force despite this error, "+
+			"since the vault may have received it", err, g.Name)
+	}
+
+	ds.told(g)
+	return g, err
+}
+
+func (ds *deposits) send(ctx context.Context, g *Grant) error {
+	note := depositNote{walletdir.Version, g.Text, ds.device.Wallet.Now().UTC()}
+	if err := walletdir.Write(ds.path(string(g.Name)+".json"), note); err != nil {
+		ds.device.say("WARNING: grant %s was not saved on this machine: %v", g.Name, err)
+	}
+	return ds.grants.send(ctx, g)
+}

@@ -1,0 +1,232 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/skew"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// Device is a wallet directory together with the callbacks and settings that the calling program supplies. It is the
+// entry point for Open, Init and Recover. A Device serves one command. Neither it nor the values that it opens are safe
+// for concurrent use.
+type Device struct {
+	Owner  walletdir.Owner
+	Wallet *wallet.Wallet // Dir, Trust, Say and Now must be set
+	Client *client.Client // for the passport's registry, with wire.Linearizable reads; Open may replace it
+
+	// Transport returns the HTTP transport for an organisation's server. The organisation chooses that server's
+	// address, so it is not trusted.
+	Transport func(organisation registry.ID) (http.RoundTripper, error)
+
+	// Send signs the draft that next returns and submits it, like wallet.Wallet.Send. If an earlier call left an
+	// unconfirmed operation, Send resubmits that one instead. It sends to Owner.Registry, which changes when the
+	// passport moves. about is empty for a create operation. taken is called once the registry has accepted the
+	// operation, before the outbox is cleared.
+	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
+		taken func(registry.ID) error) error
+
+	// Confirm shows lines to the user, and asks a yes/no question. It fails if it cannot prompt.
+	Confirm func(lines []string, question string) (bool, error)
+
+	// Attended is true if a user is present to answer Confirm.
+	Attended bool
+
+	// Preview shows what an operation changes. It returns ErrDeclined if it prompts and the user declines.
+	Preview func(walletdir.Effects) error
+
+	// ReadKey reads a key file, which may be protected by a passphrase.
+	ReadKey func(path string) (jws.PrivateKey, error)
+
+	// Patience is the timeout for a gate to see a change that the registry has published.
+	Patience time.Duration
+
+	// StallLimit is the idle timeout for a transfer to or from a gate. StallSetting is the name of its setting, for
+	// error messages.
+	StallLimit   time.Duration
+	StallSetting string
+
+	// Retry is how long a request is retried while its gate is unavailable and sends Retry-After. A rate-limited
+	// request is retried for at least StallLimit.
+	Retry time.Duration
+
+	// Revoking means that the command only revokes permissions. Revoking is always safe, so an otherwise valid proof of
+	// any age may be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
+	Revoking bool
+
+	replacesKeys bool // a recovery that removes all other devices may build on a history that a restore has truncated
+}
+
+// Passport is an opened passport. Each component calls only the components listed above it.
+type Passport struct {
+	Receipts    *Receipts
+	Grants      *Grants
+	Revocations *Revocations
+	Vaults      *Vaults
+	Trash       *Trash
+	Links       *Links
+	Consent     *Consent
+	Successors  *Successors
+	Moves       *Moves
+	Exports     *Exports
+	Rescues     *Rescues
+	Closing     *Closing
+	Coalitions  *Coalitions
+	Recovery    *Recovery
+}
+
+// Open reads the wallet's keys and loads the passport. If the registry is unreachable, Open uses the cached proof, so
+// that the holder can still revoke grants and fetch data.
+func (dev *Device) Open(ctx context.Context) (*Passport, error) {
+	rec, err := dev.newRecord()
+	if err != nil {
+		return nil, err
+	}
+	if err := rec.open(ctx); err != nil {
+		return nil, err
+	}
+	return newPassport(rec), nil
+}
+
+// newRecord reads the wallet's keys, and returns a record that is not open yet.
+func (dev *Device) newRecord() (*record, error) {
+	if err := dev.Owner.CheckReady(dev.Wallet.Dir); err != nil {
+		return nil, err
+	}
+	own, err := dev.readKeys(dev.Owner.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return &record{device: dev, keys: own}, nil
+}
+
+func newPassport(rec *record) *Passport {
+	dev := rec.device
+	orgs := &parties{device: dev, proved: map[registry.ID]grant.Party{}, companies: map[registry.ID]string{},
+		proving: map[registry.ID]*pending[grant.Party]{}, untimely: map[registry.ID]error{}}
+	gs := &gates{device: dev, record: rec, parties: orgs, sessions: map[registry.ID]*vault.Session{},
+		discovering: map[gateAt]*pending[*vault.Gate]{}}
+	store := &grantStore{device: dev, record: rec, parties: orgs}
+
+	p := new(Passport)
+	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
+	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerPlaces{device: dev, record: rec}, map[registry.ID]bool{},
+		nil, listing{}}
+	p.Revocations = &Revocations{device: dev, record: rec, gates: gs, store: store, grants: p.Grants}
+	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
+	p.Trash = &Trash{dev, rec, gs, p.Vaults}
+	p.Links = &Links{dev, rec, orgs, p.Vaults}
+	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults, &deposits{dev, store, p.Grants, p.Revocations}}
+	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
+	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, p.Trash, nil}
+	p.Rescues = &Rescues{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
+	p.Closing = &Closing{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
+	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Consent}
+	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	return p
+}
+
+// agree calls Confirm, and returns ErrDeclined if the user declines.
+func (dev *Device) agree(lines []string, question string) error {
+	yes, err := dev.Confirm(lines, question)
+	if err == nil && !yes {
+		return walletdir.ErrDeclined
+	}
+	return err
+}
+
+// history fetches and verifies the passport's history. If the passport has moved to another country, history follows
+// it, and switches the wallet to that country's registry.
+func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
+	home := dev.Client
+	history, err := dev.Wallet.History(ctx, home, dev.Owner.Passport)
+	for next := home.Follow(err); next != nil; next = home.Follow(err) {
+		home = next
+		history, err = dev.Wallet.History(ctx, home, dev.Owner.Passport)
+	}
+	if dev.replacesKeys && isLoss(err) {
+		err = nil
+	}
+	if err != nil || home == dev.Client {
+		return history, err
+	}
+
+	dev.Client.Close()
+	dev.Client = home
+	dev.Owner.Registry = home.Base()
+	dev.say("your passport is in country %s now, so this wallet uses the registry at %s", walletdir.Country(history), home.Base())
+	if dev.Owner.Ready() {
+		_ = dev.Owner.Write(dev.Wallet.Dir) // if this fails, the next command follows the move again
+	}
+	return history, nil
+}
+
+// isLoss reports whether err says that a restore has lost changes of a record.
+func isLoss(err error) bool {
+	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.LostForGood)
+}
+
+// keptOperations returns the operations in the cached proof of id, if cause shows that its registry is unavailable or
+// has lost them. Otherwise it returns nil.
+func (dev *Device) keptOperations(id registry.ID, cause error) []registry.Accepted {
+	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
+		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {
+		return nil
+	}
+
+	all := dev.operationsInKeptProof(id)
+	if all != nil {
+		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
+	}
+	return all
+}
+
+// operationsInKeptProof returns the operations in the cached proof of id, or nil if the wallet has no such proof.
+func (dev *Device) operationsInKeptProof(id registry.ID) (all []registry.Accepted) {
+	kept, err := dev.Wallet.Dir.Kept(id)
+	if err != nil || kept.Proof == nil {
+		return nil
+	}
+
+	for _, e := range kept.Proof.Record.Entries {
+		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
+		if err != nil { // the entry is a statement, not an operation
+			continue
+		}
+
+		undone := false
+		for i := range all {
+			undone = undone || all[i].Operation.Name == op.Undo
+			all[i].Undone = all[i].Undone || undone
+		}
+		all = append(all, registry.Accepted{Operation: op, Time: e.Time})
+	}
+	return all
+}
+
+// clocks compares this machine's clock with the registry's.
+func (dev *Device) clocks() skew.Reading { return skew.Read(dev.Wallet.Now(), dev.Client) }
+
+// now returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests,
+// sign-ins, links and grants. Use Wallet.Now, the local clock, for the age of proofs and to date operations and the
+// wallet's notes.
+func (dev *Device) now() time.Time {
+	clocks := dev.clocks()
+	if dev.Revoking && clocks.Server.Before(clocks.Local) { // a fast local clock must not make a live grant look expired
+		return clocks.Server
+	}
+	return clocks.Correct()
+}
+
+func (dev *Device) say(format string, args ...any) { dev.Wallet.Say(format, args...) }

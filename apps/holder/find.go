@@ -1,0 +1,146 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/apps/holder/lifecycle"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Find returns the grants that match words. A word is a prefix of a grant ID, or a company's identifier or name, which
+// matches that company's grants that have not ended. Find can return both grants and an error, which then names an
+// unreachable vault where a company may have more grants.
+func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
+	all, unreached := gr.List(ctx)
+	return find(all, unreached, words, (*Grant).toRevoke)
+}
+
+// FindToRevoke is like Find, but also matches grants whose revocation is unconfirmed, so that repeating a command
+// selects the same grants.
+func (gr *Grants) FindToRevoke(ctx context.Context, words ...string) ([]*Grant, error) {
+	all, unreached := gr.List(ctx)
+	return find(all, unreached, words, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
+}
+
+// expiryUnconfirmed reports whether a grant has expired according to the local clock only: its vault has not listed it,
+// and no registry has reported the time. The local clock may be fast, so such a grant must still be revoked.
+func (gr *Grants) expiryUnconfirmed(g *Grant) bool {
+	_, timeKnown := gr.device.Client.Now()
+	return g.Status == string(grant.Expired) && g.held == lifecycle.Unknown && !timeKnown
+}
+
+// History is like Find, but includes a company's ended grants. Without words, it returns all grants. It also queries
+// the holder's former vaults, since another device may have issued grants there.
+func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error) {
+	return gr.historyAt(ctx, gr.record.providers(), words)
+}
+
+// WholeHistory is like History, but also returns an error if the vault of a former strand does not respond. Money
+// earned through grants there is still owed.
+func (gr *Grants) WholeHistory(ctx context.Context, words ...string) ([]*Grant, error) {
+	return gr.historyAt(ctx, gr.record.everyProvider(), words)
+}
+
+func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words []string) ([]*Grant, error) {
+	if err := gr.store.open(); err != nil {
+		return nil, err
+	}
+	asked, unreached := gr.mergeAll(ctx, providers)
+	gr.mergeFormer(ctx, asked)
+	if len(words) == 0 {
+		return gr.all(ctx), unreached
+	}
+	found, err := find(gr.all(ctx), unreached, words, func(*Grant) bool { return true })
+	if slices.ContainsFunc(found, func(g *Grant) bool { return g.held == lifecycle.Unknown }) {
+		err = unreached
+	}
+	return found, err
+}
+
+// The limits for mergeFormer. They are needed because a vault's claim about the previous vault is unverified.
+const (
+	maxFormer      = 32
+	formerPatience = 10 * time.Second
+)
+
+// mergeFormer fetches the grants from the holder's former vaults, except those in asked. These are the vaults of past
+// strands, and the vaults that folders have moved from. A former vault may be permanently gone, so a failure is only a
+// warning.
+func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
+	for range maxFormer {
+		left := slices.DeleteFunc(slices.Concat(gr.record.everyProvider(), gr.movedFrom),
+			func(id registry.ID) bool { return slices.Contains(asked, id) })
+		if len(left) == 0 {
+			return
+		}
+
+		asked = append(asked, left[0])
+		brief, cancel := context.WithTimeout(ctx, formerPatience)
+		if err := gr.merge(brief, left[0]); vault.Temporary(err) {
+			gr.device.say("WARNING: a vault that you have left is unavailable, "+
+				"so your grants there are shown as this wallet last saved them: %v", err)
+		}
+		cancel()
+	}
+}
+
+func find(all []*Grant, unreached error, words []string, counts func(*Grant) bool) (found []*Grant, incomplete error) {
+	byCompany := false
+	for _, word := range words {
+		switch ids := companiesNamed(all, word); {
+		case len(ids) > 1:
+			return nil, invalid("%d companies are called %.80q: type one of %v", len(ids), word, ids)
+		case len(ids) == 1:
+			word = string(ids[0])
+		}
+
+		company := word == string(grant.Anyone) || strings.HasPrefix(word, "did:")
+		named := slices.DeleteFunc(slices.Clone(all), func(g *Grant) bool {
+			if company {
+				return word != string(g.Grantee) || !counts(g)
+			}
+			return len(word) < minName || !strings.HasPrefix(string(g.Name), word)
+		})
+		switch {
+		case len(named) == 0:
+			return nil, cmp.Or(unreached, checkGranteesKnown(all, nil),
+				advice.NoGrant.Of(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
+		case !company && slices.ContainsFunc(named, func(g *Grant) bool { return g.Name != named[0].Name }):
+			return nil, invalid("the names of %d grants begin with %s: type more of the name", len(named), word)
+		case company:
+			byCompany = true
+		}
+
+		found = append(found, slices.DeleteFunc(named, func(g *Grant) bool { return slices.Contains(found, g) })...)
+	}
+
+	if byCompany {
+		return found, errors.Join(unreached, checkGranteesKnown(all, found))
+	}
+	return found, nil
+}
+
+// companiesNamed returns the companies whose name is word. It returns nil if word also matches a company identifier or
+// a grant ID, so that a company cannot hijack those through its name.
+func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
+	for _, g := range all {
+		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {
+			return nil
+		}
+		if !g.opaque() && strings.EqualFold(g.Company, strings.TrimSpace(word)) {
+			ids = append(ids, g.Grantee)
+		}
+	}
+	return unique(ids)
+}
+
+// minName is the minimum length of a grant ID prefix. All grant IDs start with the same four characters.
+const minName = 6

@@ -1,0 +1,184 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// formerPlaces tracks the vault folders that strands have moved out of. Their vaults may be permanently gone.
+type formerPlaces struct {
+	device *Device
+	record *record
+
+	left    []registry.Strand // left when this device moved a strand from a copy; this device must end their grants
+	arrived []registry.Strand // left in a move that the new gate lists as finished
+}
+
+// leftFile is the content of left.json.
+type leftFile struct {
+	V      int               `json:"v"`
+	Places []registry.Strand `json:"places"`
+}
+
+func (fp *formerPlaces) path() string { return walletdir.Path(fp.device.Wallet.Dir, "left.json") }
+
+// open loads left.json, and removes the folders that a recovery has put back in the passport.
+func (fp *formerPlaces) open() error {
+	var file leftFile
+	if err := walletdir.Read(fp.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	fp.left = slices.DeleteFunc(slices.Clone(file.Places), fp.record.has)
+	if len(fp.left) < len(file.Places) {
+		return walletdir.Write(fp.path(), leftFile{walletdir.Version, fp.left})
+	}
+	return nil
+}
+
+// leave records that a strand has left a folder, so that the folder's grants are ended later.
+func (fp *formerPlaces) leave(s registry.Strand) error {
+	noted := func(k registry.Strand) bool { return endOf(k) == endOf(s) }
+	if err := fp.open(); err != nil || slices.ContainsFunc(fp.left, noted) {
+		return err
+	}
+	fp.left = append(fp.left, s)
+	return walletdir.Write(fp.path(), leftFile{walletdir.Version, fp.left})
+}
+
+// toEnd reports whether this device must end a grant because it has moved the grant's strands away.
+func (fp *formerPlaces) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
+
+// behind reports whether a finished move has left a grant without any strand. An honest gate then denies all access
+// under the grant.
+func (fp *formerPlaces) behind(g *Grant) bool { return fp.toEnd(g) || fp.among(fp.arrived, g) }
+
+func (fp *formerPlaces) among(places []registry.Strand, g *Grant) bool {
+	return slices.ContainsFunc(places, g.names) && !slices.ContainsFunc(fp.record.strands(), func(d registry.Disclosure) bool {
+		return g.names(d.Strand) || g.grant.LinksAlone() && d.Strand.Provider == g.Provider
+	})
+}
+
+// mergeLeft fetches the grants from former vaults. These may be permanently gone, so a failure is only a warning.
+func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
+	for _, provider := range providers {
+		brief, cancel := context.WithTimeout(ctx, formerPatience)
+		if err := gr.merge(brief, provider); err != nil {
+			gr.device.say("WARNING: the old grants at your previous vault %s could not be checked. They have not ended yet, "+
+				"but no longer give access to any strand there. The error was: %v",
+				gr.parties.nameOf(ctx, provider), err)
+		}
+		cancel()
+	}
+}
+
+// endLeft ends the grants on the folders that this device has left, if their vaults have responded.
+func (gr *Grants) endLeft(ctx context.Context) {
+	for _, g := range gr.store.list {
+		if !gr.former.toEnd(g) {
+			continue
+		}
+		if err := gr.endOld(ctx, g); err != nil {
+			gr.device.say("WARNING: the old grant %s to %s (or the grant that replaced it) has not ended yet, "+
+				"because the attempt to end it failed: %v", g.Name, g.Company, err)
+		}
+	}
+}
+
+// endOld ends a grant on a former folder. If the grant had already ended in another way, such as a revocation after the
+// export, endOld revokes its successor too.
+func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
+	if g.end() == nil && g.atGate() {
+		err = gr.endFor(ctx, g, gr.heirOf(g))
+	}
+	for _, next := range gr.store.successors[g.Name] {
+		if end := g.end(); end != nil && end.Successor != next.Name {
+			err = errors.Join(err, gr.endStray(ctx, next))
+		}
+	}
+	return err
+}
+
+// beforeReturn ends the old grants on a folder that is about to be added to the passport. A folder that was in the
+// passport before keeps its path, so its old grants would otherwise work again.
+func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
+	if gr.record.has(s) {
+		return nil
+	}
+
+	if err := gr.merge(ctx, s.Provider); err != nil {
+		return err
+	}
+	left := slices.DeleteFunc(slices.Clone(gr.store.list), func(g *Grant) bool {
+		return !g.names(s) || g.grant.LinksAlone() && slices.Contains(gr.record.providers(), s.Provider)
+	})
+	if len(left) == 0 {
+		return nil
+	}
+
+	if err := gr.record.load(ctx); err != nil || gr.record.has(s) { // another device may have added the folder and issued these grants
+		return err
+	}
+
+	for _, g := range gr.describe(ctx, left) {
+		if err := gr.endOld(ctx, g); err != nil {
+			return fmt.Errorf("grant %s to %s must end before strand %s can move back to that grant's vault, "+
+				"and ending the grant failed: %w", g.Name, g.Company, s.ID, err)
+		}
+	}
+	return nil
+}
+
+// heirOf returns g's first successor that is not revoked, or nil.
+func (gr *Grants) heirOf(g *Grant) *Grant {
+	for _, next := range gr.store.successors[g.Name] {
+		if !next.revoked() {
+			return next
+		}
+	}
+	return nil
+}
+
+// endFor marks g as replaced by successor at its gate. If successor is nil, it revokes g.
+func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
+	s, err := gr.gates.session(ctx, g.Provider)
+	if err != nil {
+		return err
+	}
+
+	var r *grant.Receipt
+	if successor != nil {
+		r, err = s.Replace(ctx, g.Name, successor.grant)
+	} else {
+		r, err = s.Revoke(ctx, g.Name)
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := gr.answered(ctx, g, string(r.Event), r); err != nil {
+		return err
+	}
+	gr.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
+	return nil
+}
+
+// endStray revokes a successor whose predecessor ended without naming it. It also revokes all later successors.
+func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
+	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
+		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",
+			g.Replaces, g.Company)
+		err = gr.endFor(ctx, g, nil)
+	}
+	for _, next := range gr.store.successors[g.Name] {
+		err = errors.Join(err, gr.endStray(ctx, next))
+	}
+	return err
+}

@@ -1,0 +1,156 @@
+package lifecycle
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// object is a JSON object whose members are not decoded yet.
+type object map[string]jsontext.Value
+
+// vectors is testdata/vectors.json, which apps/webwallet/test/lifecycle.mjs runs too.
+type vectors struct {
+	About                   string
+	Grant, Facts, Successor object // defaults, of which each case overrides some members
+	Standings               []struct {
+		Name         string
+		Grant, Facts object
+		Want         Standing
+	}
+	Expiries []struct {
+		Name           string
+		Now, Life, Exp int64
+		OK             bool
+	}
+	Successions []struct {
+		Name       string
+		End        *grant.ReceiptContent
+		Successors []struct {
+			Name    grant.Name
+			Status  string
+			Content object
+		}
+		Step   Step
+		Next   grant.Name
+		Strays []grant.Name
+	}
+}
+
+// decode parses JSON strictly. err is the error of the call that produced text.
+func decode[T any](t *testing.T, text []byte, err error) *T {
+	t.Helper()
+	v := new(T)
+	if err == nil {
+		err = json.Unmarshal(text, v, json.MatchCaseInsensitiveNames(true), json.RejectUnknownMembers(true))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func readVectors(t *testing.T) *vectors {
+	text, err := os.ReadFile("testdata/vectors.json")
+	return decode[vectors](t, text, err)
+}
+
+// decodePatched decodes base, with the members of changes in place of its own.
+func decodePatched[T any](t *testing.T, base, changes object) *T {
+	all := maps.Clone(base)
+	maps.Copy(all, changes)
+	text, err := json.Marshal(all)
+	return decode[T](t, text, err)
+}
+
+// organisation is the vectors' short form of a grant.Party.
+type organisation struct {
+	Status registry.OrgStatus
+	Epoch  uint64
+	Uses   []registry.Purpose
+}
+
+func (o *organisation) party(role registry.Role) *grant.Party {
+	if o == nil {
+		return nil
+	}
+	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, Standing: o.Status, Epoch: o.Epoch, Uses: o.Uses}
+}
+
+// facts is the vectors' short form of Facts.
+type facts struct {
+	Now               int64
+	Held              string
+	End               grant.Event
+	Dropped, Offline  bool
+	Key               jws.Multikey
+	Keys              []registry.Key
+	Strands           []registry.Strand
+	Provider, Company *organisation
+}
+
+// Judge derives a grant's status from the facts about its vault, the passport, the provider and the company.
+func TestJudge(t *testing.T) {
+	all := readVectors(t)
+	for _, v := range all.Standings {
+		in := decodePatched[facts](t, all.Facts, v.Facts)
+		f := Facts{
+			Now:      time.Unix(in.Now, 0),
+			Held:     in.Held,
+			End:      in.End,
+			Dropped:  in.Dropped,
+			Key:      in.Key,
+			Offline:  in.Offline,
+			Passport: &registry.Record{Keys: in.Keys},
+			Provider: in.Provider.party(registry.RoleProvider),
+			Company:  in.Company.party(registry.RoleRecipient),
+		}
+
+		for _, s := range in.Strands {
+			d := registry.Disclosure{Strand: s, Digest: registry.Digest(s.Path)}
+			f.Strands = append(f.Strands, d)
+			f.Passport.Strands = append(f.Passport.Strands, d.Digest)
+		}
+
+		if got := Judge(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
+			t.Errorf("%s: Judge = %+v, want %+v", v.Name, got, v.Want)
+		}
+	}
+}
+
+// A successor lasts Life seconds. With a Life of 0 it ends with the old grant, and OK is false if that has expired.
+func TestExpiry(t *testing.T) {
+	all := readVectors(t)
+	for _, v := range all.Expiries {
+		if exp, ok := Expiry(decodePatched[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
+			t.Errorf("%s: Expiry = %d, %v; want %d, %v", v.Name, exp, ok, v.Exp, v.OK)
+		}
+	}
+}
+
+// When a grant is being replaced, Next picks the next step from the receipt that ended it, if any, and from its successors.
+func TestSuccession(t *testing.T) {
+	all := readVectors(t)
+	for _, v := range all.Successions {
+		var successors []Successor
+		for _, s := range v.Successors {
+			successors = append(successors, Successor{s.Name, decodePatched[grant.Content](t, all.Successor, s.Content), s.Status})
+		}
+		step, next := Next(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
+		if step != v.Step || next != v.Next {
+			t.Errorf("%s: Next = %s, %q; want %s, %q", v.Name, step, next, v.Step, v.Next)
+		}
+		if strays := Strays(v.End, successors); !slices.Equal(strays, v.Strays) {
+			t.Errorf("%s: Strays = %v, want %v", v.Name, strays, v.Strays)
+		}
+	}
+}

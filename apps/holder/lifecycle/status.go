@@ -1,0 +1,134 @@
+// Package lifecycle computes a grant's status for its holder, and the steps to replace a grant with a successor. It
+// does no I/O.
+//
+// The browser wallet has the same functions, in apps/webwallet/page/model/lifecycle.js. Both are tested
+// against testdata/vectors.json, so change that file first when a rule changes.
+package lifecycle
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// The statuses of a grant, in addition to vault.Live and the reasons in package grant.
+const (
+	Unknown     = "unknown"     // its vault was not reached
+	Missing     = "missing"     // its vault has lost it
+	Dropped     = "dropped"     // the holder has revoked it, but its vault had lost it and did not accept it again
+	Unconfirmed = "unconfirmed" // its vault lists it as ended, but provides no receipt
+)
+
+// Facts are the inputs of Judge, other than the grant.
+type Facts struct {
+	Now     time.Time
+	Held    string      // the unsigned status that its vault reports, or Unknown or Missing
+	End     grant.Event // the event of its verified ending receipt; empty if there is none
+	Dropped bool
+	Key     jws.Multikey // the key that signed the grant
+
+	Passport *registry.Record      // the current record
+	Strands  []registry.Disclosure // the strands of that record
+	Offline  bool                  // no registry was reached, so Strands may be out of date
+
+	Provider, Company *grant.Party // nil if not proved; the checks of that party are then skipped
+}
+
+// Standing is a grant's status, as shown to its holder.
+type Standing struct {
+	Status   string // vault.Live, or why the grant allows nothing
+	Disputed bool   // a receipt has ended the grant, and its vault still lists it as live or paused
+	Movable  bool   // another vault would accept a successor
+}
+
+// Final reports whether a grant with this status has ended permanently.
+func Final(status string) bool {
+	return slices.Contains([]string{string(grant.Revoked), string(grant.Replaced), string(grant.Expired), Dropped}, status)
+}
+
+// Judge returns a grant's status. Before its expiry, a grant counts as ended at its vault only if there is a signed
+// receipt.
+func Judge(g *grant.Content, f Facts) Standing {
+	s := Standing{Status: status(g, f)}
+	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
+	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && listed
+
+	f.Provider = nil // a successor at another vault does not depend on the old provider's status
+	s.Movable = status(g, f) == vault.Live
+	return s
+}
+
+// status checks the evidence from strongest to weakest, so that a vault's unsigned claim never makes a grant look
+// ended.
+func status(g *grant.Content, f Facts) string {
+	vaultClaimsEnd := !slices.Contains([]string{vault.Live, string(grant.Paused), Missing, Unknown}, f.Held)
+	isSigner := func(k registry.Key) bool { return k.Key == f.Key }
+
+	switch {
+	case f.End != "": // a receipt is proof, and takes precedence over a later expiry
+		return string(f.End)
+	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // if the vault has it again, it must be revoked again
+		return Dropped
+	case f.Now.Unix() >= g.Exp: // the grant itself states the expiry, so no vault is needed
+		return string(grant.Expired)
+	case f.Held == Unknown: // another device may have ended the grant
+		return Unknown
+	case vaultClaimsEnd: // without a receipt, the vault could still be honouring the grant
+		return Unconfirmed
+	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // outranks paused and missing: no vault would accept this signature again
+		return string(grant.KeyGone)
+	case f.Held != vault.Live: // paused or missing: the vault denies access, whatever the registry says
+		return f.Held
+	case f.Offline: // outdated strands could make a working grant look harmless
+		return vault.Live
+	}
+	return atGate(*g, f)
+}
+
+// atGate applies the gate's own rule, grant.Check. A grant is live if it allows access to at least one of its strands.
+// A provider or company without a proof is assumed to be accredited, because the gate may have a proof.
+func atGate(g grant.Content, f Facts) string {
+	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
+		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
+			Standing: registry.OrgActive}}
+	if f.Provider != nil {
+		check.Provider = *f.Provider
+	}
+
+	skipCompany := !g.Open() && f.Company == nil
+	if skipCompany { // skip the company's checks by treating it as an open grant on public strands
+		g.Grantee = grant.Grantee{ID: grant.Anyone}
+	} else if !g.Open() {
+		check.Grantee = *f.Company
+	}
+
+	paths := g.Paths
+	if g.LinksAlone() {
+		paths = []string{""}
+	}
+
+	var reason grant.Reason
+	for _, path := range paths {
+		check.Path = path
+		check.Strands = nil
+		for _, d := range f.Strands {
+			if s := d.Strand; s.Provider == g.Aud && (s.Path == check.Path || g.LinksAlone()) {
+				check.Strands = append(check.Strands,
+					grant.Strand{Digest: d.Digest, Public: skipCompany || s.Visibility == registry.Public, Class: s.Class})
+			}
+		}
+
+		refusal := grant.Check(&g, &check)
+		if refusal == nil {
+			return vault.Live
+		}
+		if reason != grant.ClassChanged { // prefer ClassChanged, which is more informative than a missing strand
+			reason = grant.ReasonOf(refusal)
+		}
+	}
+	return string(reason)
+}

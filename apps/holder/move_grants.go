@@ -1,0 +1,138 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// grantsToMove returns the grants to reissue at the new vault. The holder confirms each one, since a vault could list a
+// grant as live that was revoked from another device.
+func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant, err error) {
+	var providers []registry.ID
+	for _, m := range moves {
+		if m.from.Provider != m.to.Provider {
+			providers = append(providers, m.from.Provider)
+		}
+	}
+
+	for _, provider := range unique(providers) {
+		grants, err := ms.grants.at(ctx, provider)
+		if err != nil {
+			return nil, err
+		}
+		for _, g := range grants {
+			if g.Ended() || !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) {
+				continue
+			}
+			if err := g.checkReadable(); err != nil {
+				return nil, fmt.Errorf("a grant cannot be transferred to the new vault: %w", err)
+			}
+
+			for _, d := range ms.record.strands() {
+				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {
+					return nil, invalid("grant %s to %s also covers strand %s, and a grant cannot span vaults: "+
+						"move both with one command, or revoke it", g.Name, g.Company, d.Strand.ID)
+				}
+			}
+
+			_ = ms.grants.CheckCompanies(ctx, []*Grant{g})          // errors can be ignored, since the new gate checks the company too
+			if !g.movable && g.Status != string(grant.StrandGone) { // StrandGone is expected after the swap, when the strands have left the old vault
+				ms.device.say("WARNING: grant %s to %s is %s, so it cannot continue at the new vault: it ends with the move",
+					g.Name, g.Company, g.Status)
+				continue
+			}
+
+			yes, err := ms.device.Confirm(g.Lines(), "Does this grant go on at the new vault?")
+			if err != nil {
+				return nil, err
+			}
+			if !yes {
+				continue
+			}
+
+			if err := ms.gates.requireFeatures(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
+				return nil, fmt.Errorf("grant %s to %s cannot be transferred to the new vault, "+
+					"so revoke it or do not move the strand: %w",
+					g.Name, g.Company, err)
+			}
+			keep = append(keep, g)
+		}
+	}
+	return keep, nil
+}
+
+// carry issues successors for grants at the new provider, and returns them. It skips a grant that has ended in the
+// meantime.
+func (ms *Moves) carry(ctx context.Context, grants []*Grant, moves []*move, to registry.ID) (successors []*Grant, _ error) {
+	for _, old := range grants {
+		switch g, err := ms.successors.succeed(ctx, old, to, newPaths(old, moves)); {
+		case err == nil:
+			successors = append(successors, g)
+		case errors.Is(err, errOvertaken), errors.Is(err, grant.Expired):
+			ms.device.say("WARNING: %v", err)
+		case g == nil && old.end() == nil: // the deposit's response may have been lost
+			return successors, advice.SuccessorUnconfirmed.Of(fmt.Errorf(
+				"the new vault has not confirmed the replacement for grant %s to %s: %w", old.Name, old.Company, err), old.Name)
+		default:
+			return successors, err
+		}
+	}
+	return successors, nil
+}
+
+// newPaths returns the paths for a grant's successor. It preserves their order, because a company matches old and new
+// paths by position.
+func newPaths(old *Grant, moves []*move) (paths []string) {
+	for _, path := range old.grant.Paths {
+		for _, m := range moves {
+			if m.from.Provider == old.Provider && m.from.Path == path {
+				paths = append(paths, m.to.Path)
+			}
+		}
+	}
+	return paths
+}
+
+// endGrants revokes the remaining grants on the old folder, and saves their receipts.
+func (ms *Moves) endGrants(ctx context.Context, m *move) error {
+	grants, err := ms.grants.at(ctx, m.from.Provider)
+	if err != nil {
+		return err
+	}
+	err = endEach(grants, func(g *Grant) error {
+		if g.names(m.from) && ms.grants.store.toRevoke(g) {
+			return ms.revocations.revokeOne(ctx, g)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	there, err := ms.grants.at(ctx, m.to.Provider)
+	if err != nil {
+		return err
+	}
+	successors := map[grant.Name][]*Grant{}
+	for _, g := range there {
+		successors[g.Replaces] = append(successors[g.Replaces], g)
+	}
+	for _, g := range grants {
+		if g.names(m.from) { // an interrupted move may have deposited a successor of a grant that was revoked later
+			if err := ms.revocations.revokeStrays(ctx, g, successors[g.Name]); err != nil {
+				return err
+			}
+		}
+	}
+
+	if err := ms.receipts.fetch(ctx, m.from.Provider, grants); err != nil { // fetch them now, since the wallet may never query this vault again
+		ms.device.say("WARNING: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,307 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// Claim holds the inputs for recovering an existing passport into a wallet.
+type Claim struct {
+	Passport registry.ID
+
+	// Key returns the key to sign with. among has every rotation key that the passport ever had.
+	Key func(among []jws.Multikey) (jws.PrivateKey, error)
+
+	// Choose returns the first change that the holder did not make, or "". That change and all later ones are undone.
+	// The earlier ones become final. Choose is not called if nothing can be undone.
+	Choose func([]Change) (registry.OpID, error)
+
+	KeepKeys bool // the holder's other devices keep their keys
+
+	// NewSheet, if set, takes the place of Key and of all stronger keys. KeepKeys must be false.
+	NewSheet *NewSheet
+}
+
+// Change is an operation that the recovery key can undo.
+type Change struct {
+	Op      registry.OpID
+	Time    time.Time
+	Words   string
+	Effects walletdir.Effects
+}
+
+// Recovered is the result of Recover.
+type Recovered struct {
+	ID      registry.ID   `json:"id"`
+	Undone  registry.OpID `json:"undone,omitzero"` // the first operation that was undone
+	Strands []Strand      `json:"strands"`
+	Grants  []*Grant      `json:"grants"` // the grants that have not ended
+
+	NewSheet     *Replaced      `json:"newSheet,omitzero"`
+	StrongerKeys []jws.Multikey `json:"strongerKeys,omitzero"` // they outrank the key that signed, and can undo the recovery
+
+	Incomplete bool `json:"incomplete,omitzero"` // a check has failed, so grants or unfinished moves may be missing
+}
+
+// Recovery recovers a passport, and reviews the grants that its removed keys have signed.
+type Recovery struct {
+	device      *Device
+	record      *record
+	parties     *parties
+	grants      *Grants
+	revocations *Revocations
+	vaults      *Vaults
+	links       *Links
+	successors  *Successors
+}
+
+// Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's
+// strands. Call Recovery.Review next. It signs in at each vault, which makes the vault forget the removed keys.
+func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, error) {
+	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
+		return nil, Recovered{}, advice.DirectoryTaken.Of(invalid("the wallet directory %s belongs to another passport, %s",
+			dev.Wallet.Dir, dev.Owner.Passport))
+	}
+	dev.Owner.Passport = r.Passport
+	dev.replacesKeys = !r.KeepKeys
+	p := newPassport(&record{device: dev})
+	done, err := p.Recovery.claim(ctx, r)
+	if err != nil {
+		return nil, done, err
+	}
+	return p, done, nil
+}
+
+// claim loads the record, and adds this wallet's new keys to it.
+func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err error) {
+	done.ID = r.Passport
+	if err := re.record.load(ctx); err != nil {
+		return done, err
+	}
+	if re.record.current.Kind != registry.Passport {
+		return done, invalid("%s is an organisation: expected a passport", r.Passport)
+	}
+
+	var among []jws.Multikey
+	for _, record := range re.record.records {
+		among = append(among, record.Rotation...)
+	}
+	key, err := r.Key(among)
+	if err != nil {
+		return done, err
+	}
+
+	if re.record.keys, err = re.deviceKeys(key.Public().Multikey(), r.NewSheet); err != nil {
+		return done, err
+	}
+	err = re.record.change(ctx, key, func(history *registry.Replay) (*wallet.Draft, error) {
+		d, err := re.draft(ctx, history, key, r)
+		if err == nil {
+			done.Undone = d.Undo
+		}
+		return d, err
+	})
+	if err != nil {
+		return done, err
+	}
+
+	if r.NewSheet == nil {
+		done.StrongerKeys = re.warnOfOtherOwners(key.Public().Multikey())
+	} else if done.NewSheet, err = re.finishReplacement(ctx, key.Public().Multikey(), r.NewSheet); err != nil {
+		return done, err
+	}
+
+	// Save the new proof, unless a restore has lost strands and the old proof is needed to repair them.
+	t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport)
+	if t.Loss == nil && err == nil || t.Loss != nil && !t.Loss.Repairable() {
+		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // the holder has just reviewed the history
+	}
+	if err := re.record.findStrands(ctx); err != nil {
+		return done, advice.RecoveryPartial.Of(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
+	}
+	if err := re.device.finish(); err != nil {
+		return done, err
+	}
+	done.Strands = re.vaults.Strands(ctx)
+	return done, nil
+}
+
+// draft returns the operation that lists the wallet's new keys.
+func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws.PrivateKey,
+	r Claim) (*wallet.Draft, error) {
+	if r.NewSheet != nil {
+		if err := re.checkReplacement(history, key.Public().Multikey(), r.NewSheet); err != nil {
+			return nil, err
+		}
+	}
+
+	able, err := wallet.Undoable(history, key, re.device.clocks().Server)
+	if err != nil {
+		return nil, err
+	}
+
+	d := wallet.Update(history)
+	inv := re.parties.inventory(ctx, history)
+	if len(able) > 0 {
+		_ = inv.Fetch(ctx, re.device.Client, key) // needed only for strand names; fails if a thief has removed the key
+		undo, err := r.Choose(changes(inv, able))
+		if err == nil && undo != "" {
+			d, err = wallet.Recover(history, undo)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	rank := d.Record.Rank(key.Public().Multikey())
+	if rank == len(d.Record.Rotation) {
+		err := registry.Errorf(registry.Forbidden,
+			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: use a newer sheet")
+		if len(able) == 0 { // no other choice of --undo would bring the key back
+			return nil, advice.SheetPowerless.Of(err, r.Passport)
+		}
+		return nil, advice.SheetOutdated.Of(err, r.Passport)
+	}
+
+	switch {
+	case r.NewSheet != nil:
+		d.Record.Rotation = []jws.Multikey{r.NewSheet.multikey()}
+	case !r.KeepKeys:
+		d.Record.Rotation = d.Record.Rotation[:rank+1]
+	}
+	if err := re.record.keys.list(d.Record, re.record.withLost(history.Operations())); err != nil {
+		return nil, err
+	}
+	d.Record.Keys = slices.DeleteFunc(d.Record.Keys, func(k registry.Key) bool {
+		return !r.KeepKeys && k.Key != re.record.keys.grant.Public().Multikey() &&
+			k.Key != re.record.keys.auth.Public().Multikey()
+	})
+
+	if d.Undo == "" && reflect.DeepEqual(d.Record, re.record.current) {
+		return nil, errDone
+	}
+	if r.NewSheet != nil {
+		return d, re.approveReplacement(inv, d, r.NewSheet)
+	}
+	return d, re.device.Preview(inv.Would(d.Content))
+}
+
+// warnOfOtherOwners warns if somebody else may still control the passport after a recovery with key. It returns the keys that
+// outrank key. A recovery keeps them, because they may be the holder's own.
+func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
+	history := re.record.replay
+	if warning := walletdir.RevivedSheet(history, re.device.Wallet.Dir); warning != nil {
+		re.device.say("WARNING: %v", warning)
+	}
+
+	rank := re.record.current.Rank(key)
+	if rank == 0 {
+		return nil
+	}
+	stronger := re.record.current.Rotation[:rank]
+	for _, other := range stronger {
+		warning := fmt.Errorf("the key %s outranks the one that you recovered with, so it can undo this recovery, "+
+			"and take the passport at any time", other)
+		re.device.say("WARNING: %v", advice.SheetOutranked.Of(warning, windowOf(history)))
+	}
+	return stronger
+}
+
+func changes(inv *walletdir.Inventory, able []registry.Standing) (list []Change) {
+	history := inv.History
+	for _, s := range able {
+		op := history.Operations()[s.Seq].Operation
+		before, _ := history.RecordAt(s.Base) // Undoable has read it
+		after := cmp.Or(op.Record, before)
+
+		var did []string
+		note := func(happened bool, what string) {
+			if happened {
+				did = append(did, what)
+			}
+		}
+		note(op.Act == registry.Deactivate, "deactivated the passport")
+		note(op.Act == registry.Transfer, "began a move to country "+string(op.To))
+		note(op.Act == registry.Recover, "undid earlier changes")
+		note(!slices.Equal(before.Rotation, after.Rotation), "changed the keys that own the passport")
+		note(!reflect.DeepEqual(before.Keys, after.Keys), "changed the keys that sign grants and open vaults")
+		note(!slices.Equal(before.Strands, after.Strands), "added, changed or removed a strand")
+
+		summary := cmp.Or(strings.Join(did, "; "), "changed nothing")
+		list = append(list, Change{s.Op, s.Time.Time(), summary, inv.Did(s.Seq)})
+	}
+	return list
+}
+
+// Review reviews the grants that a removed key has signed. If ask is true, the holder decides for each grant whether to
+// reissue it with the same expiry, or to revoke it. Otherwise the grants stay disabled, since a thief may have signed
+// any of them. Review returns the grants that have not ended.
+func (re *Recovery) Review(ctx context.Context, ask bool) ([]*Grant, error) {
+	all, unreached := re.grants.List(ctx)
+	var left []*Grant
+	for _, g := range all {
+		if g.Status == string(grant.KeyGone) && ask && re.CanKeep(g) {
+			next, err := re.reviewOne(ctx, g)
+			if errors.Is(err, errOvertaken) {
+				re.device.say("WARNING: %v", err)
+				continue
+			}
+			if err != nil {
+				return left, errors.Join(err, unreached)
+			}
+			g = next
+		}
+		if !g.Ended() {
+			left = append(left, g)
+		}
+	}
+	return left, unreached
+}
+
+// CanKeep reports whether the passport still lists a grant's strands at its vault. It does not after a recovery has undone
+// their move, and the vault would then refuse a successor.
+func (re *Recovery) CanKeep(g *Grant) bool {
+	if re.record.unsure != nil { // only the vault can tell
+		return true
+	}
+	for _, path := range g.grant.Paths {
+		isThere := func(d registry.Disclosure) bool { return d.Strand.Provider == g.Provider && d.Strand.Path == path }
+		if !slices.ContainsFunc(re.record.strands(), isThere) {
+			return false
+		}
+	}
+	return true
+}
+
+// reviewOne asks the holder about a grant that a removed key has signed. It returns the grant, or its successor if the
+// holder keeps it.
+func (re *Recovery) reviewOne(ctx context.Context, g *Grant) (*Grant, error) {
+	keep, err := re.device.Confirm(g.Lines(), "Did you give this grant, and do you keep it?")
+	if err != nil {
+		return nil, err
+	}
+	if !keep {
+		_, err := re.revocations.Revoke(ctx, g)
+		return g, err
+	}
+
+	if _, gone := re.links.presentLinks(ctx, g); errors.Is(gone, registry.Conflict) {
+		re.device.say("WARNING: %v", gone) // the grant stays disabled; continue with the other grants
+		return g, nil
+	}
+
+	return re.successors.succeed(ctx, g, g.Provider, g.grant.Paths)
+}

@@ -1,0 +1,73 @@
+package holder
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// A renewal is recorded in the old grant's file before it is sent. Otherwise a renewal that reaches the gate late could
+// survive the old grant's revocation, or stay in force alongside the successor from a retry.
+
+// renewalsInFlight yields the recorded renewals of old that the vault has neither confirmed nor listed, but may still
+// receive.
+func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant] {
+	return func(yield func(depositNote, *Grant) bool) {
+		for _, note := range old.renewals {
+			g, err := st.parse(note.Grant)
+			pending := err == nil && st.byName[g.Name] == nil && st.device.Wallet.Now().Sub(note.Sent) < inFlight
+			if pending && !yield(note, g) {
+				return
+			}
+		}
+	}
+}
+
+// renewing reports whether a renewal of g is in flight. It may arrive even after g has ended.
+func (st *grantStore) renewing(g *Grant) bool {
+	for range st.renewalsInFlight(g) {
+		return true
+	}
+	return false
+}
+
+// toRevoke reports whether revoking g with its renewals in flight would change anything.
+func (st *grantStore) toRevoke(g *Grant) bool { return g.toRevoke() || st.renewing(g) }
+
+// cancelRenewals adds the renewals in flight to the store as grants to revoke, and returns them.
+func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
+	for _, g := range st.renewalsInFlight(old) {
+		g.revoking = true
+		st.keep(g)
+		cancelled = append(cancelled, g)
+	}
+	return cancelled
+}
+
+// send deposits g as the successor of old. If an equivalent renewal is in flight, it resends that one instead. It
+// returns the grant that it sent, even on error.
+func (su *Successors) send(ctx context.Context, old, g *Grant) (*Grant, error) {
+	if g.Provider != old.Provider { // a move tracks its own state, so no renewal is recorded
+		return g, su.grants.send(ctx, g)
+	}
+
+	for _, earlier := range su.store.renewalsInFlight(old) {
+		if earlier.key == g.key && sameAnswer(&earlier.grant.Content, &g.grant.Content) {
+			g = earlier
+		}
+	}
+
+	before := old.renewals
+	old.renewals = append(slices.Clone(before), depositNote{walletdir.Version, g.Text, su.device.Wallet.Now().UTC()})
+	su.store.keep(old)
+
+	err := su.grants.send(ctx, g)
+	if vault.Refused(err) {
+		old.renewals = before
+		su.store.keep(old)
+	}
+	return g, err
+}

@@ -1,0 +1,281 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/apps/holder/lifecycle"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Revocations revokes grants permanently.
+type Revocations struct {
+	device *Device
+	record *record
+	gates  *gates
+	store  *grantStore
+	grants *Grants
+
+	// awaitsVault is set if a revocation must fail while the gate has lost the holder. It is not set while the strand leaves
+	// the passport, which ends the grant's access anyway.
+	awaitsVault bool
+}
+
+// awaitingVault returns a copy of rv for a revocation that leaves the strand in the passport.
+func (rv *Revocations) awaitingVault() *Revocations {
+	other := *rv
+	other.awaitsVault = true
+	return &other
+}
+
+// Revoke permanently ends a grant and all its successors. It also ends any predecessor that an interrupted renewal or
+// move has left in force. It returns the grants that have ended.
+func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+	rv = rv.awaitingVault()
+	ended, failed = rv.revokeLine(ctx, g)
+	for old := rv.store.byName[g.Replaces]; old != nil; old = rv.store.byName[old.Replaces] {
+		if !old.atGate() && !rv.store.renewing(old) {
+			continue
+		}
+		err := rv.revokeOne(ctx, rv.grants.describe(ctx, []*Grant{old})[0])
+		failed = errors.Join(failed, err)
+		if err == nil {
+			ended = append(ended, old)
+		}
+	}
+	return ended, failed
+}
+
+// revokeStrays revokes the successors of old in list that old's ending receipt does not name.
+func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Grant) (failed error) {
+	byName, successors := old.successorsIn(list)
+	for _, name := range lifecycle.Strays(old.ending(), successors) {
+		_, err := rv.revokeLine(ctx, byName[name])
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+// revokeLine ends a grant and its whole chain of successors.
+func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
+		err := rv.end(ctx, line[0]) // the call to successors below handles its renewals in flight
+		if err == nil {
+			ended = append(ended, line[0])
+		}
+		next, unfound := rv.successors(ctx, line[0])
+		line = append(line, next...)
+		failed = errors.Join(failed, err, unfound)
+	}
+	return ended, failed
+}
+
+// successors returns the grants that replace g, including renewals in flight. It queries the successor's vault if
+// needed, since another device may have issued the successor at a vault that the holder has since left.
+func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
+	err := rv.store.open()
+	end := g.end()
+	if err == nil && end != nil { // only g's vault knows whether an interrupted renewal left a successor
+		if err = rv.grants.mergeOnce(ctx, g.Provider); err != nil {
+			err = fmt.Errorf("grant %s has ended, but a renewal of it may be in force, "+
+				"and that could not be checked at its vault: %w", g.Name, err)
+		}
+	}
+
+	found := func() bool {
+		return slices.ContainsFunc(rv.store.successors[g.Name], func(k *Grant) bool { return k.Name == end.Successor })
+	}
+	replaced := end != nil && end.Event == grant.EventReplaced
+	if err == nil && replaced && !found() {
+		err = rv.grants.merge(ctx, end.Provider)
+		rv.store.linkOpaque(g)
+		if !found() {
+			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
+				cmp.Or(err, advice.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
+		}
+	}
+
+	rv.store.cancelRenewals(g)
+	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
+}
+
+// revokeOne ends a grant and its renewals in flight. It does not revoke successors that a vault has confirmed.
+func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
+	renewals := rv.store.cancelRenewals(g)
+	return endEach(append([]*Grant{g}, renewals...), func(next *Grant) error {
+		if next != g {
+			next = rv.grants.describe(ctx, []*Grant{next})[0]
+		}
+		return rv.end(ctx, next)
+	})
+}
+
+// endEach calls end for each grant, and stops at the first error. It continues after a missing receipt, since the other
+// grants must end too. Missing receipts are returned only if there is no other error.
+func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
+	for _, g := range grants {
+		err := end(g)
+		if err != nil && !LacksOnlyReceipt(err) {
+			return err
+		}
+		missing = errors.Join(missing, err)
+	}
+	return missing
+}
+
+// end revokes a single grant, for revokeOne and revokeLine. If the gate does not respond, the revocation is completed
+// when the vault's grants are next listed.
+func (rv *Revocations) end(ctx context.Context, g *Grant) error {
+	var err error
+	if g.end() == nil && !g.dropped || g.atGate() {
+		g.revoking = true
+		_ = rv.store.write(g) // a full disk must not stop a revocation
+		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
+	}
+
+	if vault.Temporary(err) && rv.grants.former.behind(g) {
+		if LacksOnlyReceipt(err) {
+			rv.device.say("WARNING: %v", missingReceipt(g, err))
+		} else {
+			rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
+				"The grant no longer gives access to any strand there, and this wallet keeps trying to revoke it", g.Vault, g.Name)
+		}
+		g.dropped = true
+		g.Status = lifecycle.Dropped
+		return rv.store.write(g)
+	}
+	if LacksOnlyReceipt(err) {
+		return missingReceipt(g, err)
+	}
+	if vault.Temporary(err) {
+		err = fmt.Errorf("%w. Grant %s is NOT revoked until its vault confirms that", err, g.Name)
+		if len(g.Strands) == 0 { // an unreadable grant may have no known strands
+			return err
+		}
+		return advice.NotRevoked.Of(err, g.Strands[0])
+	}
+	if err == nil {
+		rv.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
+	}
+	return err
+}
+
+// LacksOnlyReceipt reports whether err means that the gate has ended the grant, but cannot issue the receipt yet.
+func LacksOnlyReceipt(err error) bool {
+	refusal, ok := errors.AsType[*grant.Error](err)
+	return ok && refusal.Ended
+}
+
+// missingReceipt rewords an error that satisfies LacksOnlyReceipt for the holder.
+func missingReceipt(g *Grant, refusal error) error {
+	detail := fmt.Sprintf("the vault says that it has ended grant %s, and only its receipt is still missing: "+
+		"try again later to get the receipt", g.Name)
+	return &grant.Error{Reason: grant.ReasonOf(refusal), Detail: detail, Ended: true}
+}
+
+// endAtGate asks a gate to end a grant, and saves the receipt. If the gate has lost the grant, endAtGate deposits it
+// again first. If the gate rejects that deposit, the wallet drops the grant. That is safe, because only the holder can
+// deposit it.
+func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.Session) (*grant.Receipt, error)) error {
+	s, err := rv.gates.session(ctx, g.Provider)
+	if err != nil {
+		return err
+	}
+
+	r, err := end(s)
+	if errors.Is(err, vault.NotFound) {
+		if g.Ended() {
+			return nil
+		}
+		if g.unreadable {
+			if err := rv.checkVaultKnowsHolder(ctx, g); err != nil {
+				return err
+			}
+			rv.device.say("%s says that it does not have grant %s, so there is no receipt for its revocation", g.Vault, g.Name)
+			return rv.grants.markDropped(g)
+		}
+
+		err = rv.grants.send(ctx, g)
+		switch {
+		case err == nil:
+			r, err = end(s)
+		case errors.Is(err, grant.Revoked), errors.Is(err, grant.Replaced): // the gate knows how the grant has ended
+			return rv.grants.drop(ctx, g, err)
+		case vault.Refused(err):
+			if err := rv.checkVaultKnowsHolder(ctx, g); err != nil {
+				return err
+			}
+			return rv.grants.drop(ctx, g, err)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return rv.grants.answered(ctx, g, string(r.Event), r)
+}
+
+// checkVaultKnowsHolder fails if a gate has none of the holder's folders, while the grant could still work there. Such a
+// gate may have started before its disk was mounted, and would honour the grant again afterwards.
+func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) error {
+	listsStrand := slices.ContainsFunc(rv.record.strands(), func(d registry.Disclosure) bool { return g.names(d.Strand) })
+	if !rv.awaitsVault || !listsStrand || g.Status == string(grant.KeyGone) || g.expired(rv.device.now()) {
+		return nil
+	}
+
+	listed, err := rv.gates.holder(ctx, g.Provider)
+	if err != nil || len(listed.Places) > 0 {
+		return err
+	}
+	return grant.Errorf(vault.Unavailable, "%s has none of your folders now, but may get them back with their grants", g.Vault)
+}
+
+// OfStrand revokes the grants on the first current strand that matches pick, if any. Call it before removing the
+// strand, because a recovery that restores the strand would otherwise reactivate its grants.
+func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosure) bool) error {
+	strands := rv.record.strands()
+	at := slices.IndexFunc(strands, pick)
+	if at < 0 {
+		return nil
+	}
+
+	grants, err := rv.grants.at(ctx, strands[at].Strand.Provider)
+	if err != nil {
+		return err
+	}
+
+	return endEach(grants, func(g *Grant) error {
+		if g.opaque() && g.toRevoke() {
+			rv.device.say("WARNING: another grant may give access to %s: %v", strands[at].Strand.ID, g.checkReadable())
+		}
+		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
+			return rv.revokeOne(ctx, g)
+		}
+		return nil
+	})
+}
+
+// Postpone records the revocations that OfStrand could not finish, so that they are completed when the vault's grants
+// are next listed. It returns the affected grants that this wallet knows of.
+func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
+	strands := rv.record.strands()
+	at := slices.IndexFunc(strands, pick)
+	if at < 0 {
+		return nil
+	}
+
+	for _, g := range rv.grants.all(ctx) {
+		if g.names(strands[at].Strand) && (rv.store.toRevoke(g) || rv.grants.expiryUnconfirmed(g)) {
+			g.revoking = true
+			rv.store.keep(g)
+			left = append(left, g)
+			left = append(left, rv.grants.describe(ctx, rv.store.cancelRenewals(g))...)
+		}
+	}
+	return left
+}

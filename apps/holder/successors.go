@@ -1,0 +1,195 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/apps/holder/lifecycle"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Successors replaces grants, for a renewal, a move or a recovery.
+type Successors struct {
+	device      *Device
+	parties     *parties
+	gates       *gates
+	store       *grantStore
+	grants      *Grants
+	revocations *Revocations
+	links       *Links
+	consent     *Consent
+}
+
+// Renew replaces a grant with a successor that starts now, if the holder confirms. A life of 0 means the original
+// grant's lifetime.
+func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
+	if old.end() != nil || old.Status == lifecycle.Dropped {
+		return nil, advice.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
+			old.Name, old.Status))
+	}
+	if err := old.checkReissuable(); err != nil {
+		return nil, err
+	}
+
+	s, err := su.gates.active(ctx, old.Provider)
+	if err != nil {
+		return nil, err
+	}
+	c := old.grant.Successor(s.Gate.Now())
+	if c.Iat >= old.grant.Exp { // only a renewal that was interrupted in time can be finished
+		there, err := su.grants.successorsAt(ctx, old.Provider, old)
+		if err != nil || len(there) == 0 {
+			return nil, cmp.Or(err, expiredError(old))
+		}
+	}
+
+	longest := su.firstLife(old)
+	if life > longest { // a longer lifetime could exceed what the company requested
+		return nil, invalid("grant %s was given for %d days, and the grant that replaces it cannot be given for longer: "+
+			"you asked for %d days",
+			old.Name, longest, life)
+	}
+	c.Exp, _ = lifecycle.Expiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
+	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
+		return nil, err
+	}
+
+	lines := inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words(), c.LinksAlone())
+	lines = append(lines, su.parties.shownLines(&c)...)
+	if err := su.device.agree(lines, "Do you grant this?"); err != nil {
+		return nil, err
+	}
+	return su.replace(ctx, old, c)
+}
+
+// expiredError refuses a successor of an expired grant, of which the company would never learn.
+func expiredError(old *Grant) error {
+	return grant.Errorf(grant.Expired, "grant %s to %s has expired, which is final, so it cannot be renewed: "+
+		"to share again, start at the company's site", old.Name, old.Company)
+}
+
+// firstLife returns the lifetime of g's earliest known predecessor, or of g itself. A successor's own lifetime may have
+// been shortened by a move.
+func (su *Successors) firstLife(g *Grant) registry.Days {
+	for su.store.byName[g.Replaces] != nil {
+		g = su.store.byName[g.Replaces]
+	}
+	return registry.Days(max(1, (g.grant.Exp-g.grant.Iat)/day))
+}
+
+// errOvertaken means that a grant was not replaced, because the holder has ended it or its successor on another device.
+var errOvertaken = registry.Errorf(registry.Conflict, "the grant was revoked or renewed elsewhere in the meantime, "+
+	"so this wallet has not replaced it")
+
+// succeed replaces a grant with a successor for these paths at a provider. The successor has the same expiry.
+func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
+	c, err := su.moved(ctx, old, provider, paths)
+	if err != nil {
+		return nil, err
+	}
+	return su.replace(ctx, old, c)
+}
+
+// deposit issues a replacement grant like succeed, but does not end the old grant or contact its vault.
+func (su *Successors) deposit(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
+	c, err := su.moved(ctx, old, provider, paths)
+	if err != nil {
+		return nil, err
+	}
+	g, err := su.consent.sign(c)
+	if err == nil {
+		err = su.grants.send(ctx, g)
+	}
+	if err != nil {
+		return nil, err
+	}
+	su.device.say("grant %s to %s was replaced by the new grant %s", old.Name, old.Company, g.Name)
+	return g, nil
+}
+
+// moved returns the content of a grant's successor at the given provider and paths.
+func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.ID, paths []string) (c grant.Content, _ error) {
+	s, err := su.gates.session(ctx, provider)
+	if err != nil {
+		return c, err
+	}
+	c = old.grant.Successor(s.Gate.Now())
+	left := false
+	c.Aud = provider
+	c.Paths = paths
+	c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0)
+	if !left {
+		return c, grant.Errorf(grant.Expired, "grant %s to %s was not reissued: it has expired", old.Name, old.Company)
+	}
+	c.Links, err = su.links.presentLinks(ctx, old)
+	return c, err
+}
+
+// replace replaces old with want, following the steps of lifecycle.Next. If a step fails after the successor is live,
+// replace returns both the successor and the error. If it returns errOvertaken, any successor that it deposited has
+// been revoked.
+func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
+	there, err := su.grants.successorsAt(ctx, want.Aud, old)
+	if err != nil {
+		return nil, err
+	}
+
+	next := func() (lifecycle.Step, *Grant) {
+		byName, successors := old.successorsIn(there)
+		step, name := lifecycle.Next(old.ending(), &want, successors)
+		return step, byName[name]
+	}
+	step, g := next()
+	if step == lifecycle.Deposit {
+		if want.Iat >= old.grant.Exp {
+			return nil, expiredError(old)
+		}
+		g, err = su.consent.sign(want)
+		if err == nil {
+			g, err = su.send(ctx, old, g)
+		}
+		if g != nil && vault.Temporary(err) {
+			err = fmt.Errorf("%w. The replacement grant %s may be in force", err, g.Name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		step = lifecycle.Replace
+		there = append(there, g)
+	}
+
+	if step == lifecycle.Replace {
+		err := su.revocations.endAtGate(ctx, old,
+			func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
+		if LacksOnlyReceipt(err) {
+			return g, fmt.Errorf("grant %s replaces the grant to %s: %w", g.Name, old.Company, missingReceipt(old, err))
+		}
+		if err != nil {
+			return g, advice.BothLive.Of(fmt.Errorf("grant %s to %s was replaced by grant %s, "+
+				"but the old grant may not have ended yet: %w",
+				old.Name, old.Company, g.Name, err), old.Name)
+		}
+		if old.end() != nil { // there is no ending receipt if the vault has lost the old grant
+			step, g = next()
+		}
+	}
+
+	if step == lifecycle.Stop && old.end() == nil {
+		err = su.revocations.revokeOne(ctx, old)
+	}
+	there = append(there, su.grants.describe(ctx, su.store.cancelRenewals(old))...)
+	if err := errors.Join(err, su.revocations.revokeStrays(ctx, old, there)); err != nil {
+		return g, err
+	}
+
+	if step == lifecycle.Stop {
+		return nil, fmt.Errorf("grant %s to %s was not reissued: %w", old.Name, old.Company, errOvertaken)
+	}
+	su.device.say("grant %s to %s was replaced by the new grant %s", old.Name, old.Company, g.Name)
+	return g, nil
+}

@@ -1,0 +1,265 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Deleted is a deleted file or folder that can be restored.
+type Deleted struct {
+	vault.Deleted
+	Provider registry.ID `json:"provider"`
+}
+
+// Trash lists and restores the deleted files and folders that the holder's vaults keep.
+type Trash struct {
+	device *Device
+	record *record
+	gates  *gates
+	vaults *Vaults
+}
+
+// List returns the restorable files and folders of the named strand, oldest first. An empty name selects all strands.
+// List includes the strands' former vaults, and returns only names that start with prefix. The error reports
+// unreachable vaults.
+func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted, unreached error) {
+	var providers []registry.ID
+	for _, d := range tr.record.known {
+		if name == "" || d.Strand.ID == name {
+			providers = append(providers, d.Strand.Provider)
+		}
+	}
+	if d, err := tr.record.strand(name); err == nil {
+		providers = []registry.ID{d.Strand.Provider}
+	} else if providers == nil {
+		providers = tr.record.providers()
+	}
+
+	for _, provider := range unique(providers) {
+		all, err := tr.at(ctx, provider)
+		list = append(list, all...)
+		unreached = errors.Join(unreached, err)
+	}
+	for _, d := range tr.record.strands() {
+		if (name == "" || d.Strand.ID == name) && unreached == nil {
+			list = append(list, tr.leftBehind(ctx, d.Strand, providers)...)
+		}
+	}
+
+	list = slices.DeleteFunc(list, func(d Deleted) bool {
+		otherStrand := name != "" && d.Place != name
+		return otherStrand || !strings.HasPrefix(d.Name, prefix)
+	})
+	slices.SortStableFunc(list, func(a, b Deleted) int { return a.Deleted.Deleted.Compare(b.Deleted.Deleted) })
+	return list, unreached
+}
+
+// at returns the restorable files and folders at one vault.
+func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []Deleted, _ error) {
+	s, err := tr.gates.session(ctx, provider)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.Deleted(ctx)
+	for _, d := range all {
+		list = append(list, Deleted{d, provider})
+	}
+	return list, err
+}
+
+// DeleteFile deletes a file of a strand. It first prints a warning if the vault cannot restore deleted files.
+func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
+	d, err := tr.record.strand(name)
+	if err != nil {
+		return err
+	}
+	here, err := tr.gates.folder(ctx, d.Strand)
+	if err != nil {
+		return err
+	}
+
+	if keepsNoDeleted(here.Session) {
+		tr.device.say("WARNING: %s keeps no deleted files, so %s/%s cannot be brought back", here.vault, name, file)
+	}
+	if err := here.Delete(ctx, here.path, file); err != nil {
+		return err
+	}
+	noteDeletion(tr.device, d.Strand, file)
+	return nil
+}
+
+// Selection chooses what Undelete restores. The zero value restores the folder and its strand if they were deleted, and
+// the last version of each missing file.
+type Selection struct {
+	File    string    // restore only this file, in its last deleted version
+	Version string    // restore the version with this ID
+	At      time.Time // restore each file to its version at this time
+}
+
+// single reports whether the selection asks for exactly one version.
+func (sel Selection) single() bool { return sel.Version != "" || sel.File != "" && sel.At.IsZero() }
+
+// Undelete restores files of a strand, including files at its former vaults. An existing file with the same name moves
+// to the trash.
+func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back []Deleted, err error) {
+	if sel.File == "" && sel.Version == "" {
+		back, err = tr.repairMove(ctx, name, false)
+		if returned := back != nil && back[0].Name == ""; returned || err != nil {
+			return back, err
+		}
+		place, err := tr.undeletePlace(ctx, name)
+		if errors.Is(err, grant.NotYours) {
+			if back, failed := tr.repairMove(ctx, name, true); back != nil || failed != nil {
+				return back, failed
+			}
+		}
+		if err != nil {
+			return back, err
+		}
+		back = append(back, place...)
+	}
+
+	d, err := tr.record.strand(name)
+	if err != nil {
+		return back, err
+	}
+	here, err := tr.gates.folder(ctx, d.Strand)
+	if err != nil {
+		return back, err
+	}
+
+	chosen, err := tr.choose(ctx, d.Strand, here, sel)
+	if err != nil {
+		return back, err
+	}
+	var done []Deleted
+	if sel.single() {
+		done, err = tr.restoreOnce(ctx, d.Strand, here, sel, chosen)
+	} else {
+		done, err = tr.restore(ctx, d.Strand, here, chosen)
+	}
+
+	switch {
+	case err != nil || done != nil:
+	case keepsNoDeleted(here.Session):
+		err = registry.Errorf(registry.NotFound, "the vault %s keeps no deleted files, so nothing in %s can be restored",
+			here.vault, name)
+	case sel.single():
+		err = advice.NoVersion.Of(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
+	}
+	return append(back, done...), err
+}
+
+// versions returns the deleted files of a strand, including those at its former vaults, oldest first.
+func (tr *Trash) versions(ctx context.Context, s registry.Strand) ([]Deleted, error) {
+	all, err := tr.at(ctx, s.Provider)
+	if err != nil {
+		return nil, err
+	}
+	all = slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != s.Path || d.Name == "" })
+	return append(tr.leftBehind(ctx, s, nil), all...), nil
+}
+
+// choose returns the deleted versions that match a selection, at most one per file.
+func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel Selection) (chosen []Deleted, _ error) {
+	all, err := tr.versions(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	var files []vault.Item
+	if sel.File+sel.Version == "" || !sel.At.IsZero() {
+		if files, err = here.Files(ctx, s.Path); err != nil {
+			return nil, err
+		}
+	}
+
+	other := func(d Deleted) bool {
+		otherFile := sel.File != "" && d.Name != sel.File
+		otherVersion := sel.Version != "" && d.ID != sel.Version
+		return otherFile || otherVersion
+	}
+	if !sel.At.IsZero() {
+		return slices.DeleteFunc(tr.chooseAt(ctx, s, sel, all, files), other), nil
+	}
+	all = slices.DeleteFunc(all, other)
+
+	there := map[string]bool{}
+	for _, f := range files {
+		there[f.Name] = true
+	}
+	for _, d := range slices.Backward(all) {
+		if !there[d.Name] {
+			there[d.Name] = true
+			chosen = append(chosen, d)
+		}
+	}
+	return chosen, nil
+}
+
+// undeletePlace restores a deleted folder, and adds its strand back to the passport.
+func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted, err error) {
+	all, unreached := tr.List(ctx, name, "")
+	d, missing := tr.record.strand(name)
+	found := missing == nil
+	if !found { // an interrupted command may already have restored the folder
+		d, found = tr.strandOfPlace(ctx, name)
+	}
+	if !found { // use the passport's history to find the latest folder, since two vaults' clocks are not comparable
+		last, _ := tr.record.lastSigned(slices.DeleteFunc(slices.Clone(tr.record.known),
+			func(k registry.Disclosure) bool { return k.Strand.ID != name })...)
+		elsewhere := func(gone Deleted) bool {
+			return gone.Name != "" || gone.Provider != last.Strand.Provider || gone.Path != last.Strand.Path
+		}
+		if there := slices.DeleteFunc(slices.Clone(all), elsewhere); len(there) > 0 {
+			all = there
+		}
+	}
+
+	for _, gone := range slices.Backward(all) {
+		samePlace := gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path
+		if gone.Name == "" && (!found || samePlace) {
+			if err := tr.gates.sessions[gone.Provider].Undelete(ctx, gone.ID); err != nil {
+				return nil, err
+			}
+			back = append(back, gone)
+			break
+		}
+	}
+
+	if !found {
+		d, found = tr.strandOfPlace(ctx, name)
+		if !found {
+			return back, cmp.Or(unreached, missing)
+		}
+	}
+	_, err = tr.vaults.setStrands(ctx, d.Strand)
+	return back, err
+}
+
+// strandOfPlace returns the most recent disclosure for the folder with this name, at any vault with an open session. It
+// uses the vault's own copy of the disclosure only if a signed record lists it. Otherwise a vault could make the strand
+// public.
+func (tr *Trash) strandOfPlace(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
+	for provider, s := range tr.gates.sessions {
+		held, _ := s.Holder(ctx) // List has already reported an unreachable vault
+		for _, place := range held.Places {
+			theirs, _ := registry.ParseDisclosure(place.Disclosure)
+			candidates := slices.DeleteFunc(append(slices.Clone(tr.record.known), theirs), func(d registry.Disclosure) bool {
+				return d.Strand.ID != name || d.Strand.Provider != provider || d.Strand.Path != place.Path
+			})
+			if d, ok := tr.record.lastSigned(candidates...); ok {
+				return d, true
+			}
+		}
+	}
+	return registry.Disclosure{}, false
+}

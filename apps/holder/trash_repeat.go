@@ -1,0 +1,86 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// undeleteNote is the content of a file in undeletes/. It is written before an undelete request is sent, and removed
+// once the gate has responded.
+type undeleteNote struct {
+	V        int     `json:"v"`
+	Version  Deleted `json:"version"`
+	Replaces string  `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
+}
+
+// restoreOnce restores a single version, and is safe to retry. An undelete turns the current file into the last deleted
+// version. So after a lost response, a retry must recognise the earlier result instead of selecting a version again.
+func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel Selection,
+	chosen []Deleted) ([]Deleted, error) {
+	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")
+	var note undeleteNote
+	switch err := walletdir.Read(path, &note); {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		return nil, err
+	default:
+		done, err := note.holds(ctx, here)
+		if err != nil {
+			return nil, err
+		}
+		if done {
+			return []Deleted{note.Version}, hostfs.Remove(path)
+		}
+	}
+
+	if len(chosen) == 0 {
+		return nil, nil
+	}
+	note = undeleteNote{V: walletdir.Version, Version: chosen[0]}
+	if note.Version.SHA256 == "" {
+		now, err := here.stat(ctx, note.Version.Name)
+		if err != nil {
+			return nil, err
+		}
+		note.Replaces = now.SHA256
+	}
+	if err := walletdir.Write(path, note); err != nil {
+		return nil, err
+	}
+
+	back, err := tr.restore(ctx, s, here, chosen)
+	if err != nil {
+		return back, err
+	}
+	return back, hostfs.Remove(path)
+}
+
+// holds reports whether the file's current content is the recorded version.
+func (n undeleteNote) holds(ctx context.Context, here folder) (bool, error) {
+	now, err := here.stat(ctx, n.Version.Name)
+	if n.Version.SHA256 == "" {
+		return now.SHA256 != "" && now.SHA256 != n.Replaces && now.Size == n.Version.Size, err
+	}
+	return now.SHA256 == n.Version.SHA256, err
+}
+
+// stat returns a file with its digest, or the zero Item if it is absent or damaged.
+func (f folder) stat(ctx context.Context, name string) (vault.Item, error) {
+	files, err := f.Files(ctx, f.path)
+	for _, file := range files {
+		if file.Name != name || file.Damaged {
+			continue
+		}
+		if file.SHA256, err = f.digest(ctx, file); f.lost(ctx, err, file, files) {
+			return vault.Item{}, nil
+		}
+		return file, err
+	}
+	return vault.Item{}, err
+}

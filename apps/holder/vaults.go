@@ -1,0 +1,351 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// Strand is a strand of the passport, as commands show it.
+type Strand struct {
+	registry.Strand
+	Digest registry.Digest `json:"digest"`
+	Vault  string          `json:"vault"` // the provider's name in the registry
+}
+
+// Vaults adds, edits and removes strands, together with their folders at providers.
+type Vaults struct {
+	device      *Device
+	record      *record
+	parties     *parties
+	gates       *gates
+	grants      *Grants
+	revocations *Revocations
+}
+
+func (vs *Vaults) view(ctx context.Context, d registry.Disclosure) Strand {
+	return Strand{d.Strand, d.Digest, vs.parties.nameOf(ctx, d.Strand.Provider)}
+}
+
+// Strands returns the passport's current strands.
+func (vs *Vaults) Strands(ctx context.Context) (list []Strand) {
+	for _, d := range vs.record.strands() {
+		list = append(list, vs.view(ctx, d))
+	}
+	return list
+}
+
+// Incomplete returns an error if Strands may lack strands that other devices have added.
+func (vs *Vaults) Incomplete() error { return vs.record.unsure }
+
+// WarnOfLosses prints a warning if a vault may have lost files. It ignores errors, since the caller's next request to
+// an unreachable vault fails anyway.
+func (vs *Vaults) WarnOfLosses(ctx context.Context, s *vault.Session) {
+	if s.Gate.Has(vault.FeatureJournal) {
+		_, _ = vs.gates.holder(ctx, s.Gate.Provider)
+	}
+}
+
+// Persist calls Device.Persist.
+func (vs *Vaults) Persist(ctx context.Context, try func() error) error {
+	return vs.device.Persist(ctx, try)
+}
+
+// Place returns the holder's session at a strand's gate, and the strand's path.
+func (vs *Vaults) Place(ctx context.Context, name string) (s *vault.Session, path string, err error) {
+	d, err := vs.record.strand(name)
+	if err != nil {
+		return nil, "", err
+	}
+	s, err = vs.gates.session(ctx, d.Strand.Provider)
+	return s, d.Strand.Path, err
+}
+
+// Add creates a folder at a provider, and adds its strand to the passport. The gate chooses the path. If want has no
+// provider, Add uses the provider of the existing strands, which must all have the same one.
+func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation string) (Strand, error) {
+	if want.Provider == "" {
+		if len(vs.record.providers()) != 1 {
+			return Strand{}, advice.ProviderNeeded.Of(invalid("a new strand needs a vault, " +
+				"and there is no default unless you already have strands and they are all in one vault"))
+		}
+		want.Provider = vs.record.providers()[0]
+	}
+
+	want.Path = "s"
+	if _, err := registry.NewDisclosure(want); err != nil { // validate the strand before the gate creates a folder
+		return Strand{}, err
+	}
+	if err := vs.checkFree(want); err != nil {
+		return Strand{}, err
+	}
+
+	s, err := vs.gates.active(ctx, want.Provider)
+	if err != nil {
+		return Strand{}, err
+	}
+	place, err := s.Place(ctx, want.ID, invitation)
+	if err != nil {
+		return Strand{}, err
+	}
+
+	want.Path = place.Path
+	list, err := vs.setStrands(ctx, want)
+	if err != nil {
+		return Strand{}, err
+	}
+	return list[0], nil
+}
+
+// checkFree returns an error if a different strand has the same name. An identical strand is allowed, so that an
+// interrupted Add can be repeated.
+func (vs *Vaults) checkFree(want registry.Strand) error {
+	d, err := vs.record.strand(want.ID)
+	want.Path = d.Strand.Path
+	if err == nil && !same(want, d.Strand) {
+		return advice.StrandExists.Of(invalid("your passport has another strand %s already: choose another name", want.ID))
+	}
+	return nil
+}
+
+// same compares all fields of two strands. The order of classes and tags does not count.
+func same(a, b registry.Strand) bool {
+	for _, s := range []*registry.Strand{&a, &b} {
+		s.Class = unique(s.Class)
+		s.Tags = unique(s.Tags)
+	}
+	return reflect.DeepEqual(a, b)
+}
+
+// Edit changes the classes, tags or visibility of a strand. A grant keeps working if it covers all of the strand's new
+// classes. edit receives the strand from the latest record, so that another device's recent changes are preserved.
+func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
+	d, err := vs.record.strand(name)
+	if err != nil {
+		return Strand{}, err
+	}
+
+	list, err := vs.update(ctx, func() (_ []registry.Strand, err error) {
+		if d, err = vs.record.strand(name); err != nil {
+			return nil, err
+		}
+		edit(&d.Strand)
+		return []registry.Strand{d.Strand}, nil
+	})
+	if err != nil {
+		return Strand{}, err
+	}
+
+	grants, err := vs.grants.at(ctx, d.Strand.Provider)
+	for _, g := range grants {
+		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
+			vs.device.say("WARNING: grant %s to %s does not cover the strand after this change, so it gives no access to it",
+				g.Name, g.Company)
+		}
+	}
+	return list[0], err
+}
+
+// setStrands adds or replaces the given strands with update. It fails if another device has changed one of them in the
+// meantime. If a folder returns to the passport, its old grants are ended first.
+func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) ([]Strand, error) {
+	seen := map[string]registry.Strand{}
+	for _, d := range vs.record.strands() {
+		seen[d.Strand.ID] = d.Strand
+	}
+
+	for _, strand := range want {
+		if err := vs.grants.beforeReturn(ctx, strand); err != nil {
+			return nil, err
+		}
+	}
+
+	return vs.update(ctx, func() ([]registry.Strand, error) {
+		for _, strand := range want {
+			if now, _ := vs.record.strand(strand.ID); !same(now.Strand, seen[strand.ID]) && !same(now.Strand, strand) {
+				return nil, changedMeanwhile(strand.ID)
+			}
+		}
+		return want, nil
+	})
+}
+
+func changedMeanwhile(strand string) error {
+	return registry.Errorf(registry.Conflict, "another device has changed strand %s in the meantime: check the strand and try again",
+		strand)
+}
+
+// update writes the strands that decide returns to the passport in one operation. Each replaces any strand with the
+// same name. decide sees the latest record.
+//
+// The gate receives each new disclosure before the registry does, so it always knows the current strand, and no grant
+// is interrupted. update returns once the gates have seen the new record.
+func (vs *Vaults) update(ctx context.Context, decide func() ([]registry.Strand, error)) (list []Strand, err error) {
+	var want []registry.Strand
+	err = vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (_ *wallet.Draft, err error) {
+		if want, err = decide(); err != nil {
+			return nil, err
+		}
+
+		d := wallet.Update(history)
+		placer := walletdir.Placer{Inventory: vs.parties.inventory(ctx, history), Client: vs.device.Client,
+			Key: vs.record.keys.rotation, Say: vs.device.say}
+		if vs.device.Attended {
+			placer.Ask = vs.device.Confirm
+		}
+
+		for _, strand := range want {
+			if err := vs.setStrand(ctx, placer, d, strand); err != nil {
+				return nil, err
+			}
+		}
+		if d.Disclosures == nil {
+			return nil, errDone
+		}
+		return d, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, strand := range want {
+		d, err := vs.record.strand(strand.ID)
+		if err == nil {
+			err = vs.awaitReady(ctx, d)
+		}
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, vs.view(ctx, d))
+	}
+	return list, nil
+}
+
+func (vs *Vaults) setStrand(ctx context.Context, placer walletdir.Placer, draft *wallet.Draft, strand registry.Strand) error {
+	if old, err := vs.record.strand(strand.ID); err == nil {
+		if same(old.Strand, strand) {
+			return nil
+		}
+		if err := draft.RemoveStrand(vs.record.keys.rotation, old.Digest); err != nil {
+			return err
+		}
+	}
+
+	d, err := registry.NewDisclosure(strand)
+	if err != nil {
+		return err
+	}
+	if _, err := vs.disclose(ctx, d); err != nil {
+		return err
+	}
+	return placer.Add(ctx, draft, d)
+}
+
+func (vs *Vaults) disclose(ctx context.Context, d registry.Disclosure) (vault.Place, error) {
+	s, err := vs.gates.session(ctx, d.Strand.Provider)
+	if err != nil {
+		return vault.Place{}, err
+	}
+	return s.Disclose(ctx, d.Strand.ID, d.Text)
+}
+
+// awaitReady resends a disclosure until the gate finds it in the proved record. The gate may be reading from a lagging
+// node.
+func (vs *Vaults) awaitReady(ctx context.Context, d registry.Disclosure) error {
+	end := time.Now().Add(vs.device.Patience)
+	for pause := 250 * time.Millisecond; ; pause *= 2 {
+		place, err := vs.disclose(ctx, d)
+		if err != nil || place.State == vault.Ready {
+			return err
+		}
+		if time.Now().Add(pause).After(end) {
+			return registry.Errorf(registry.Unavailable, "strand %s is in your passport, but its vault does not see that yet: "+
+				"try again in a moment",
+				d.Strand.ID)
+		}
+
+		timeutil.Sleep(ctx, pause)
+	}
+}
+
+// Tags returns the tags of all current strands.
+func (vs *Vaults) Tags() (tags []string) {
+	for _, d := range vs.record.strands() {
+		tags = append(tags, d.Strand.Tags...)
+	}
+	return tags
+}
+
+// Remove revokes the grants of a strand, deletes its folder with all files, and removes it from the passport.
+func (vs *Vaults) Remove(ctx context.Context, name string) error {
+	d, missing := vs.record.strand(name)
+	if missing == nil {
+		if err := vs.removePlace(ctx, d); err != nil {
+			return err
+		}
+	}
+
+	err := vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
+		now, err := vs.record.strand(name)
+		if err != nil {
+			return nil, errDone
+		}
+		if now.Strand.Provider != d.Strand.Provider || now.Strand.Path != d.Strand.Path {
+			return nil, changedMeanwhile(name)
+		}
+		draft := wallet.Update(history)
+		return draft, draft.RemoveStrand(vs.record.keys.rotation, now.Digest)
+	})
+
+	if err == nil && !slices.ContainsFunc(vs.record.known, func(d registry.Disclosure) bool { return d.Strand.ID == name }) {
+		return missing
+	}
+	return err
+}
+
+func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error {
+	s, err := vs.gates.session(ctx, d.Strand.Provider)
+	if err != nil {
+		return advice.VaultSilent.Of(err, d.Strand.ID)
+	}
+
+	what := fmt.Sprintf("This deletes all files of %s at %s, and revokes its grants for good.", d.Strand.ID,
+		vs.parties.nameOf(ctx, d.Strand.Provider))
+	if keepsNoDeleted(s) {
+		what += " This vault keeps no deleted files, so none can be brought back."
+	}
+	if err := vs.device.agree([]string{what}, "Do you want that?"); err != nil {
+		return err
+	}
+
+	if err := vs.revocations.OfStrand(ctx, func(o registry.Disclosure) bool { return o.Digest == d.Digest }); err != nil {
+		return err
+	}
+	if err := vs.parties.untimely[d.Strand.Provider]; err != nil {
+		return fmt.Errorf("the grants of %s are revoked, but its files are not deleted: %w", d.Strand.ID, err)
+	}
+
+	grants, err := vs.grants.at(ctx, d.Strand.Provider)
+	if err == nil { // fetch the receipts now, since the wallet may never query this vault again
+		err = vs.grants.receipts.fetch(ctx, d.Strand.Provider, grants)
+	}
+	if err != nil && !errors.Is(err, registry.Unverifiable) {
+		return err
+	}
+	if err != nil {
+		vs.device.say("WARNING: %v", err)
+	}
+
+	return s.DeletePlace(ctx, d.Strand.ID, d.Strand.Path)
+}

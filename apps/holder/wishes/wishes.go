@@ -1,0 +1,52 @@
+// Package wishes stores a holder's search criteria for offers in the wallet directory.
+package wishes
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/rogpeppe/go-internal/lockedfile"
+
+	"github.com/dcann/dcann/apps/offers"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+const wishesFile = "wishes.json"
+
+type keptWishes struct {
+	V      int           `json:"v"`
+	Wishes []offers.Wish `json:"wishes"`
+}
+
+// Read returns the wishes of a wallet directory.
+func Read(dir wallet.Dir) ([]offers.Wish, error) {
+	var kept keptWishes
+	if err := walletdir.Read(walletdir.Path(dir, wishesFile), &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return kept.Wishes, nil
+}
+
+// Change applies edit to the wishes, and saves and returns the result. A lock file serialises concurrent commands.
+func Change(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]offers.Wish, error) {
+	if err := durable.MakeDir(string(dir), 0o700); err != nil {
+		return nil, err
+	}
+	unlock, err := lockedfile.MutexAt(walletdir.Path(dir, "wishes.lock")).Lock()
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+
+	all, err := Read(dir)
+	if err != nil {
+		return nil, err
+	}
+	all, err = edit(all)
+	if err != nil {
+		return nil, err
+	}
+	return all, walletdir.Write(walletdir.Path(dir, wishesFile), keptWishes{walletdir.Version, all})
+}

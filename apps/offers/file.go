@@ -1,0 +1,152 @@
+package offers
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rogpeppe/go-internal/lockedfile"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// File is the file of offers that a company serves at grant.PathOffers. It keeps comments and empty lines.
+type File struct {
+	Path  string
+	lines []fileLine
+}
+
+type fileLine struct {
+	text  string
+	offer *grant.Offer // nil for a comment
+}
+
+// FileError says that a file cannot be used, or cannot take an offer. Trying again does not help.
+type FileError struct{ error }
+
+func (e FileError) Unwrap() error { return e.error }
+
+func fileErrorf(format string, args ...any) error { return FileError{fmt.Errorf(format, args...)} }
+
+// ErrFull says that a file has no room for another offer.
+var ErrFull = fmt.Errorf("there is no room for another offer: wallets read only %d offers of a company", grant.MaxOffers)
+
+// ReadFile reads a file of offers. It refuses a line that is neither an offer nor a comment, so that EditFile never
+// rewrites another kind of file. The error is a FileError.
+func ReadFile(path string) (*File, error) {
+	text, err := input.ReadFile(path, grant.MaxOfferFile)
+	if err != nil {
+		return nil, FileError{err}
+	}
+
+	f := &File{Path: path}
+	for line := range strings.Lines(string(text)) {
+		l := fileLine{text: strings.TrimSpace(line)}
+		if l.text != "" && l.text[0] != '#' {
+			if l.offer, err = grant.ParseOffer(l.text); err != nil {
+				return nil, fileErrorf("%s, line %d, is not a valid offer: %v", path, len(f.lines)+1, err)
+			}
+		}
+		f.lines = append(f.lines, l)
+	}
+	return f, nil
+}
+
+// EditFile reads the file at path, calls edit, and writes the file unless edit fails. It creates a missing file. A lock
+// beside the file keeps other processes out meanwhile.
+func EditFile(path string, edit func(*File) error) (*File, error) {
+	unlock, err := lockedfile.MutexAt(path + ".lock").Lock()
+	if err != nil {
+		return nil, FileError{err}
+	}
+	defer unlock()
+
+	f := &File{Path: path}
+	write := input.Rewrite
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		write = func(path, text string) error { return durable.Replace(path, []byte(text), 0o644) }
+	} else if f, err = ReadFile(path); err != nil {
+		return nil, err
+	}
+
+	if err := edit(f); err != nil {
+		return nil, err
+	}
+
+	var text strings.Builder
+	for _, l := range f.lines {
+		text.WriteString(l.text + "\n")
+	}
+	return f, write(path, text.String())
+}
+
+// Lines returns the offers with the numbers of their lines.
+func (f *File) Lines() (lines []grant.OfferLine) {
+	for i, l := range f.lines {
+		if l.offer != nil {
+			lines = append(lines, grant.OfferLine{Number: i + 1, Offer: l.offer})
+		}
+	}
+	return lines
+}
+
+// Offers returns the offers, in the order of the file.
+func (f *File) Offers() (all []*grant.Offer) {
+	for _, l := range f.lines {
+		if l.offer != nil {
+			all = append(all, l.offer)
+		}
+	}
+	return all
+}
+
+// Named returns the offers with these ids. The error's kind is NotFound.
+func (f *File) Named(ids []string) (named []*grant.Offer, _ error) {
+	var known []string
+	for _, o := range f.Offers() {
+		known = append(known, o.ID)
+		if slices.Contains(ids, o.ID) {
+			named = append(named, o)
+		}
+	}
+	for _, id := range ids {
+		if !slices.Contains(known, id) {
+			return nil, registry.Errorf(registry.NotFound, "%s has no offer %.40q%s", f.Path, id, input.DidYouMean(id, known))
+		}
+	}
+	return named, nil
+}
+
+// Put adds an offer, or replaces the offer with the same id. The error is a FileError, and may be ErrFull.
+func (f *File) Put(o *grant.Offer, now time.Time) error {
+	all := f.Offers()
+	if i := slices.IndexFunc(all, func(old *grant.Offer) bool { return old.Company != o.Company }); i >= 0 {
+		return fileErrorf("the file %s has offers of another company, %s: expected one file for each company", f.Path, all[i].Company)
+	}
+
+	if i := slices.IndexFunc(f.lines, func(l fileLine) bool { return l.offer != nil && l.offer.ID == o.ID }); i >= 0 {
+		f.lines[i] = fileLine{o.Text(), o}
+		return nil
+	}
+	if len(all) >= grant.MaxOffers {
+		expired := slices.DeleteFunc(all, func(o *grant.Offer) bool { return now.Before(o.Expires) })
+		return fileErrorf("%w; %d offers in %s have expired, and expired offers count towards the limit "+
+			"until they are removed", ErrFull, len(expired), f.Path)
+	}
+	f.lines = append(f.lines, fileLine{o.Text(), o})
+	return nil
+}
+
+// Withdraw removes the offers with these ids. It removes none if an id is unknown.
+func (f *File) Withdraw(ids []string) error {
+	named, err := f.Named(ids)
+	f.lines = slices.DeleteFunc(f.lines, func(l fileLine) bool { return slices.Contains(named, l.offer) })
+	return err
+}

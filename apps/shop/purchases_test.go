@@ -1,0 +1,143 @@
+package shop
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// customer is Alice's browser at the shop.
+type customer struct {
+	t       *testing.T
+	shop    *Shop
+	site    http.Handler
+	cookies map[string]string
+	vault   *gatetest.Vault
+	approve func(*grant.Request) string // returns the URL to which her wallet sends her
+}
+
+// Each of Alice's purchases costs 20.00, and each POST /buy adds olive oil for €11.
+func newCustomer(t *testing.T) *customer {
+	w := gatetest.New(t)
+	v := w.Vault(nil)
+	org := w.Company(nil)
+	alice := w.Passport()
+	r := w.Resolver()
+	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
+
+	// Alice has one old purchase, and two that are always recent. One of those is in another currency.
+	for month, currency := range map[string]string{"2001-01": "EUR", "2098-01": "USD", "2099-01": "EUR"} {
+		line := `{"id":"1","orderDate":"` + month + `-01","seller":"Corner Shop","name":"<b>Tea","orderQuantity":1,"price":"20.00",` +
+			`"priceCurrency":"` + currency + `","PRICE":"1"}`
+		u := vault.Upload{Body: strings.NewReader(line), Size: -1}
+		if err := alice.At(v).Put(t.Context(), path, "purchase/"+month+".amazon.ndjson", u); err != nil {
+			t.Fatal(err)
+		}
+	}
+	note := vault.Upload{Body: strings.NewReader(`{"added":{}}`), Size: -1}
+	if err := alice.At(v).Put(t.Context(), path, "imports/1.purchase.amazon.json", note); err != nil {
+		t.Fatal(err)
+	}
+
+	c := company.New(org.Signer, r, company.Options{})
+	t.Cleanup(func() { c.Close() })
+	s := &Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c, Resolver: r, Show: ShowHTML}
+	approve := func(request *grant.Request) string {
+		return request.Approved(alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now())))
+	}
+	return &customer{t: t, shop: s, site: s.Handler(), cookies: map[string]string{}, vault: v, approve: approve}
+}
+
+// visit sends a request to the shop, and checks that the page has each wanted text.
+func (c *customer) visit(method, address string, want ...string) *httptest.ResponseRecorder {
+	c.t.Helper()
+	request := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil")))
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	for name, value := range c.cookies {
+		request.AddCookie(&http.Cookie{Name: name, Value: value})
+	}
+
+	answer := httptest.NewRecorder()
+	c.site.ServeHTTP(answer, request)
+	for _, cookie := range answer.Result().Cookies() {
+		c.cookies[cookie.Name] = cookie.Value
+	}
+	for _, text := range want {
+		if !strings.Contains(answer.Body.String(), text) {
+			c.t.Errorf("%s lacks %q:\n%s", address, text, answer.Body)
+		}
+	}
+	return answer
+}
+
+// request returns the request that the shop makes at route.
+func (c *customer) request(route string) *grant.Request {
+	return rogue.Must(grant.ParseLink(c.visit("GET", route).Header().Get("Location")))
+}
+
+// connect approves the shop's request at route, and checks the page to which Alice returns.
+func (c *customer) connect(route string, want ...string) {
+	c.t.Helper()
+	c.visit("GET", c.approve(c.request(route)), want...)
+}
+
+func TestShopReadsAndAppendsPurchases(t *testing.T) {
+	c := newCustomer(t)
+	if page := c.visit("GET", "/", `href="/ask-records">Connect your passport`); strings.Contains(page.Body.String(), `"/ask"`) {
+		t.Error("the home page offers a second way to share")
+	}
+
+	// A grant of records covers the last year.
+	c.connect("/ask-records", "€20.00, mostly on &lt;b&gt;Tea", "2 purchases since 20", "leaves out 1 not paid in euros.")
+	c.visit("POST", "/buy")
+	c.visit("GET", "/", "€31.00", "3 purchases since", ", including 1 from this shop.")
+
+	// A grant of files also covers the old purchase: 20 + 20 + 11. The fixture's file a.txt cannot be read as purchases.
+	c.connect("/ask", "€51.00", "4 purchases, including 1 from", "We skipped 1 file ")
+	c.visit("POST", "/buy")
+	c.visit("GET", "/", "€62.00", "4 purchases, including 1 from", "also includes 1 other file.")
+}
+
+func TestDeclinedNumberKeepsCustomerConnected(t *testing.T) {
+	c := newCustomer(t)
+	c.connect("/ask-records", "Your purchases")
+
+	request := &grant.Request{Ask: grant.Ask{State: "number", Links: []grant.LinkAsk{{Kind: grant.LinkMobile}}}}
+	c.shop.keep("number", visit{request: request})
+	c.cookies[numberCookie] = "number"
+	c.visit("GET", "/confirmed?state=number&error=access_denied", "You declined to share your mobile number.", "€20.00", "Buy Olive oil")
+}
+
+func TestBuyGivesUpOnStalledVault(t *testing.T) {
+	c := newCustomer(t)
+	c.connect("/ask-records", "Your purchases")
+	c.shop.timeout = 50 * time.Millisecond
+	resume := make(chan struct{})
+	defer close(resume)
+	c.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-resume }))
+
+	began := time.Now()
+	c.visit("POST", "/buy", "may not have been saved", ">Check your purchases</a>")
+	if waited := time.Since(began); waited > time.Minute {
+		t.Errorf("Buy waited for %v: expected the shop's own timeout to end that", waited)
+	}
+	if again := c.visit("GET", "/buy"); again.Header().Get("Location") != "/" {
+		t.Errorf("the button gives %d %s: expected the home page", again.Code, again.Body)
+	}
+}
+
+func TestSinceCoversTwelveMonths(t *testing.T) {
+	if got := Since(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
+		t.Errorf("Since(31 March 2027) = %s, want 2026-04", got)
+	}
+}

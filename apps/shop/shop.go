@@ -1,0 +1,220 @@
+// Package shop is an example of a company's web site, built on package company. A customer shares a year of
+// purchases. The shop displays them from the customer's vault, and appends new purchases there as signed
+// records. It stores none of them.
+//
+// cmd/example-shop and dcann demo run it. Copy it as a starting point for your own site.
+package shop
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// What the shop asks for. Its record in the registry needs the accredited use Purpose:Class.
+const (
+	Name    = "Corner Shop"
+	Purpose = "ServicePersonalisation"
+	Class   = "PurchasesAndSpendingHabit"
+	Shape   = "purchase"
+)
+
+const (
+	cookieName = "corner-shop"
+	maxVisits  = 10_000
+
+	// pageTimeout bounds the wait for a vault, which the company library would otherwise retry for minutes.
+	pageTimeout = 20 * time.Second
+)
+
+// Shop serves the site. Set its exported fields, then call Handler.
+type Shop struct {
+	URL      string // the site's URL, on the company's accredited domain, without a trailing slash
+	Wallet   string // URL of the wallet to which customers are sent
+	Company  *company.Company
+	Resolver *resolver.Resolver
+	Show     func(http.ResponseWriter, *http.Request, Page) // such as ShowHTML
+
+	timeout time.Duration // of one page
+
+	mu     sync.Mutex
+	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the signed grant there
+}
+
+// visit is one browser's session. It holds the shop's request until the customer approves. After that, it holds the
+// access to the customer's vault.
+type visit struct {
+	request *grant.Request
+	access  *company.Access
+}
+
+var errNoVisit = grant.Errorf(company.WrongAnswer, "this browser has no pending request: open /ask, and keep its cookie")
+
+// Handler returns the site.
+func (s *Shop) Handler() http.Handler {
+	s.visits = map[string]visit{}
+	s.timeout = pageTimeout
+	mux := http.NewServeMux()
+	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
+		"GET /{$}": s.home, "GET /ask-records": s.askRecords, "GET /ask": s.askStrand, "GET /back": s.back, "GET /read": s.read,
+		"POST /buy": s.buy, "GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
+	} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			ctx, cancel := context.WithTimeout(r.Context(), s.timeout)
+			defer cancel()
+			if err := handle(w, r.WithContext(ctx)); err != nil {
+				s.Show(w, r, Page{Err: err})
+			}
+		})
+	}
+
+	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // the button after a failed purchase
+	s.offer(mux)
+	return service.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
+}
+
+func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {
+	if _, v := s.visitOf(r); v.access != nil {
+		return s.read(w, r)
+	}
+	s.Show(w, r, Page{})
+	return nil
+}
+
+// Since returns the first of the twelve months that the shop asks for.
+func Since(now time.Time) string {
+	year, month, _ := now.UTC().Date()
+	return time.Date(year, month-11, 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+}
+
+// askRecords asks for the purchases of the last year.
+func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
+	return s.ask(w, r, []string{Shape}, Since(time.Now()))
+}
+
+// askStrand requests all files of the customer's strand. The manual uses it to show a grant of plain files,
+// and the shop's pages do not link to it.
+func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error { return s.ask(w, r, nil, "") }
+
+// ask signs a request, keeps it in a new session, and sends the browser to the wallet.
+func (s *Shop) ask(w http.ResponseWriter, r *http.Request, shapes []string, since string) error {
+	request, err := s.Company.Request(r.Context(), grant.Ask{
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read, grant.Append},
+			Class:   []string{dpv.PersonalDataPrefix + Class}, Purpose: dpv.PurposePrefix + Purpose,
+			Shapes: shapes, Since: since, Retention: 30, Onward: grant.OnwardNone,
+		},
+		Life: 90, RedirectURI: s.URL + "/back",
+	}, time.Hour)
+	if err != nil {
+		return err
+	}
+
+	id := rand.Text()
+	link := request.Link(s.Wallet)
+	s.keep(id, visit{request: request})
+	http.SetCookie(w, &http.Cookie{Name: cookieName, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: strings.HasPrefix(s.URL, "https:")})
+
+	w.Header().Set("Location", link)
+	w.Header().Set("Content-Type", "text/plain")
+	w.WriteHeader(http.StatusSeeOther)
+	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
+	return nil
+}
+
+// back handles the wallet's response. Accept fetches the grant from the customer's vault, and verifies it.
+func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
+	if id, v := s.visitOf(r); v.request != nil {
+		access, err := s.Company.Accept(r.Context(), v.request, r.URL.Query())
+		if err != nil {
+			return err
+		}
+		s.keep(id, visit{access: access})
+	}
+	return s.read(w, r)
+}
+
+// read builds the page from the customer's vault on every request, so the data disappears as soon
+// as the grant is revoked.
+func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
+	_, v := s.visitOf(r)
+	if v.access == nil {
+		return errNoVisit
+	}
+	page, err := s.purchasesPage(r.Context(), v.access)
+	if err != nil {
+		return err
+	}
+	s.Show(w, r, page)
+	return nil
+}
+
+func (s *Shop) purchasesPage(ctx context.Context, access *company.Access) (Page, error) {
+	page, err := readVault(ctx, access)
+	if err != nil {
+		return Page{}, err
+	}
+	page.Vault = s.vaultOf(ctx, access.Grant())
+	page.Row = s.Wallet + "#/company/" + string(access.Grant().Grantee.ID)
+	return page, nil
+}
+
+func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
+	_, v := s.visitOf(r)
+	if v.access == nil {
+		return errNoVisit
+	}
+	if err := addPurchase(r.Context(), v.access, r.PostFormValue("product")); err != nil {
+		s.Show(w, r, Page{Err: err, Step: Buying})
+		return nil
+	}
+	http.Redirect(w, r, "/", http.StatusSeeOther)
+	return nil
+}
+
+// visitOf finds a visit only by its cookie. If it used a value from the URL, an attacker could attach a grant to someone
+// else's visit.
+func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
+
+func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {
+	cookie, err := r.Cookie(name)
+	if err != nil {
+		return "", visit{}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cookie.Value, s.visits[cookie.Value]
+}
+
+// keep stores a visit. At maxVisits, it evicts an arbitrary one.
+func (s *Shop) keep(id string, v visit) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for other := range s.visits {
+		if len(s.visits) < maxVisits {
+			break
+		}
+		delete(s.visits, other)
+	}
+	s.visits[id] = v
+}
+
+// vaultOf returns the name and country of a grant's provider, or else its identifier.
+func (s *Shop) vaultOf(ctx context.Context, g *grant.Grant) string {
+	p := resolver.Party(s.Resolver.Find(ctx, string(g.Aud), resolver.Query{RecordOnly: true}))
+	if p.Record == nil {
+		return string(g.Aud)
+	}
+	return fmt.Sprintf("%s in %s", p.Record.Name, g.Aud.Country())
+}

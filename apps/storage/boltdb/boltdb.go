@@ -1,0 +1,211 @@
+// Package boltdb keeps a gate's rows in one file, with bbolt. One process at a time can open the file.
+//
+// The bucket "rows" has the gate's rows. The bucket "meta" has the file's format version, in decimal, under the key
+// "format".
+package boltdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/memory"
+)
+
+const format = 1
+
+var (
+	rowsBucket = []byte("rows")
+	metaBucket = []byte("meta")
+	formatKey  = []byte("format")
+)
+
+// Store is a storage.Rows. Concurrent Updates form a group, which shares one bbolt transaction and one commit (update.go).
+type Store struct {
+	db            *bolt.DB
+	committing    atomic.Pointer[group] // the latest group whose commit has begun
+	waiting       atomic.Int64          // the number of Updates that wait for mu
+	snapshotCount atomic.Int64          // the number of running Snapshots
+	lacksFreelist atomic.Bool           // the file's last commit has left the freelist out; written under mu
+
+	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
+
+	mu      sync.Mutex
+	open    *group // the group with the open transaction; not nil only while another Update waits to join it
+	closing bool
+
+	failure  error // of the last commit that has failed
+	failedAt time.Time
+}
+
+// Open opens the file at path, and creates it if it does not exist. It reads no rows, unless a crash has left the file
+// without its freelist (see freelist.go). If such a file does not fit in memory, Open warns through the default logger.
+func Open(path string) (*Store, error) {
+	lacksFreelist, err := preloadWithoutFreelist(path, memory.PageCacheLimit(), slog.Default())
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged (%w): move it away, and restore a backup", path, err)
+	}
+
+	// Without NoFreelistSync, bbolt would write a missing freelist at once, which fails on a full disk.
+	options := &bolt.Options{
+		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoFreelistSync: true, InitialMmapSize: mapSize(path),
+	}
+	db, err := bolt.Open(path, 0o600, options)
+	if errors.Is(err, syscall.ENOMEM) { // the address space of this process is limited
+		options.InitialMmapSize = 0
+		db, err = bolt.Open(path, 0o600, options)
+	}
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return nil, fmt.Errorf("%s is in use by another process: stop that process first", path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", path, markFull(err))
+	}
+
+	db.NoFreelistSync = false // a new file gets its freelist
+	if err := prepare(db); err != nil {
+		return nil, errors.Join(fmt.Errorf("open %s: %w", path, markFull(err)), db.Close())
+	}
+
+	s := &Store{db: db}
+	s.lacksFreelist.Store(lacksFreelist)
+	return s, nil
+}
+
+// mapSize returns the initial size of bbolt's memory mapping of the file. To grow a mapping, bbolt must wait for all
+// readers, so a long Snapshot would block the writers. The mapping is therefore far larger than the file: 64 GiB or four
+// times the file's size. That costs only address space, and no memory.
+func mapSize(path string) int {
+	if runtime.GOOS == "windows" { // Windows would grow the file to this size
+		return 0
+	}
+	size := int64(64 << 30)
+	if info, err := os.Stat(path); err == nil {
+		size = max(size, 4*info.Size())
+	}
+	return int(min(size, math.MaxInt/4)) // the limit matters on 32-bit platforms
+}
+
+// prepare checks the format, or creates the buckets in a new file. It writes nothing to an existing file, so that a gate can
+// start on a full disk.
+func prepare(db *bolt.DB) error {
+	var empty bool
+	err := db.View(func(tx *bolt.Tx) error {
+		first, _ := tx.Cursor().First()
+		empty = first == nil
+		if empty {
+			return nil
+		}
+		return checkFormat(tx)
+	})
+	if err != nil || !empty {
+		return err
+	}
+
+	if err := syncDir(filepath.Dir(db.Path())); err != nil {
+		return err
+	}
+	return db.Update(func(tx *bolt.Tx) error {
+		if _, err := tx.CreateBucket(rowsBucket); err != nil {
+			return err
+		}
+		meta, err := tx.CreateBucket(metaBucket)
+		if err != nil {
+			return err
+		}
+		return meta.Put(formatKey, []byte(strconv.Itoa(format)))
+	})
+}
+
+func checkFormat(tx *bolt.Tx) error {
+	var found int
+	if meta := tx.Bucket(metaBucket); meta != nil {
+		found, _ = strconv.Atoi(string(meta.Get(formatKey)))
+	}
+
+	if found > format {
+		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+			found, format)
+	}
+	if found != format || tx.Bucket(rowsBucket) == nil {
+		return errors.New("the file is not the store of a gate")
+	}
+	return nil
+}
+
+func syncDir(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	d, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// View runs fn on one consistent state.
+func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	s.views.RLock()
+	defer s.views.RUnlock()
+
+	tx, err := s.db.Begin(false)
+	if err != nil {
+		return fmt.Errorf("read rows: %w", err)
+	}
+	defer func() { _ = tx.Rollback() }()
+
+	// bbolt makes a commit visible before its last fsync has finished. If this View sees such a commit, wait until it is
+	// durable. Otherwise the gate could act on a write that a power failure can still undo.
+	if g := s.committing.Load(); g != nil && g.id == tx.ID() {
+		<-g.done
+	}
+	return fn(&reader{rows: tx.Bucket(rowsBucket), ctxErr: ctx.Err})
+}
+
+// Snapshot is the same as View. While it runs, bbolt cannot reuse pages, so each commit adds the pages that it
+// changes to the file. Later commits reuse them.
+func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
+	s.snapshots.RLock()
+	defer s.snapshots.RUnlock()
+
+	s.snapshotCount.Add(1)
+	defer func() {
+		s.snapshotCount.Add(-1)
+		if s.lacksFreelist.Load() { // otherwise a Snapshot waits for no writer
+			s.writeMissingFreelist()
+		}
+	}()
+	return s.View(ctx, fn)
+}
+
+// Close waits for running transactions, and closes the file.
+func (s *Store) Close() error {
+	s.mu.Lock()
+	s.closing = true
+	s.mu.Unlock()
+
+	s.writeMissingFreelist()
+	return s.db.Close()
+}
+
+// Exclusive implements storage.Exclusive: Open locks the file.
+func (*Store) Exclusive() {}

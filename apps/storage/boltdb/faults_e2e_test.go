@@ -1,0 +1,138 @@
+//go:build e2e && linux
+
+package boltdb
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// On a full disk, writes fail with ErrFull and leave nothing behind. The filler of 17 MiB is larger than the test's
+// disk.
+func TestFullDisk(t *testing.T) {
+	dir := storagetest.SmallDisk(t)
+	s := open(t, dir)
+	filler := filepath.Join(dir, "filler")
+	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
+	if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
+		t.Fatal("the disk is not full")
+	}
+
+	// The second Update's error rests on the first one's write. That write is never committed, so both must report ErrFull.
+	for _, err := range updateInOneGroup(t, s, 1,
+		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
+		func(storage.Tx) error { return errors.New("revoked already") },
+	) {
+		if !errors.Is(err, storage.ErrFull) {
+			t.Errorf("Update on a full disk: got %v, want ErrFull", err)
+		}
+	}
+
+	must(t, s.Close())
+	s = open(t, dir)
+	if err := storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)); !errors.Is(err, storage.ErrFull) {
+		t.Errorf("Update after a restart: got %v, want ErrFull", err)
+	}
+	if _, err := storagetest.Get(t.Context(), s, "revoked"); !errors.Is(err, storage.ErrNotFound) {
+		t.Errorf("Get of the refused row: got %v, want ErrNotFound", err)
+	}
+
+	// With room again, the store works, and has lost nothing.
+	must(t, os.Remove(filler))
+	must(t, storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
+	_, err := storagetest.Get(t.Context(), s, "kept")
+	must(t, err)
+}
+
+// The free pages are scattered, so their list would have to go to the end of the file.
+func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
+	dir := storagetest.SmallDisk(t)
+	s := open(t, dir)
+	const leaves = 2400
+	const rowsPerLeaf = 2
+	value := make([]byte, s.db.Info().PageSize/3)
+	key := func(row int) string { return fmt.Sprintf("%05d", row) }
+
+	must(t, s.Update(t.Context(), func(tx storage.Tx) error {
+		for row := range leaves * rowsPerLeaf {
+			must(t, tx.Put(key(row), value))
+		}
+		return nil
+	}))
+
+	// Rewrite every second leaf during a backup, and fill the disk before that ends.
+	filler := filepath.Join(dir, "filler")
+	must(t, s.Snapshot(t.Context(), func(storage.Reader) error {
+		must(t, s.Update(t.Context(), func(tx storage.Tx) error {
+			for leaf := 0; leaf < leaves; leaf += 2 {
+				must(t, tx.Put(key(leaf*rowsPerLeaf), value))
+			}
+			return nil
+		}))
+		if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
+			t.Fatal("the disk is not full")
+		}
+		return nil
+	}))
+
+	for i := range 20 {
+		must(t, storagetest.Put(t.Context(), s, key(i*100), "revoked"))
+	}
+	if !s.lacksFreelist.Load() {
+		t.Error("a long freelist was written on a full disk")
+	}
+
+	// With room again, the next commit writes the list.
+	must(t, syscall.Mount("", dir, "", syscall.MS_REMOUNT, "size=32m"))
+	must(t, storagetest.Put(t.Context(), s, key(0), "again"))
+	if s.lacksFreelist.Load() {
+		t.Error("the freelist is still left out, although the disk has room")
+	}
+}
+
+// The test starts itself as a child process, which writes keys and prints each one once it is acknowledged.
+func TestAcknowledgedWritesSurviveKill(t *testing.T) {
+	if dir := os.Getenv("BOLTDB_TEST_WRITER"); dir != "" {
+		s := open(t, dir)
+		for client := range 8 {
+			go func() {
+				for i := 0; ; i++ {
+					if key := fmt.Sprint(client, "-", i); storagetest.Put(t.Context(), s, key, key) == nil {
+						fmt.Println(key)
+					}
+				}
+			}()
+		}
+		select {}
+	}
+
+	// The parent kills the child after 200 writes.
+	dir := t.TempDir()
+	cmd := exec.Command(os.Args[0], "-test.run=^TestAcknowledgedWritesSurviveKill$")
+	cmd.Env = append(os.Environ(), "BOLTDB_TEST_WRITER="+dir)
+	writer := proc.Start(t, cmd)
+	must(t, writer.Await(t.Context(), testkit.Condition("200 keys", func() bool { return strings.Count(writer.Log(), "\n") >= 200 })))
+	if writer.Stop(os.Kill) != -1 {
+		t.Fatal("the writer ended by itself")
+	}
+
+	// Every printed key is in the store.
+	s := open(t, dir)
+	keys := strings.Split(writer.Log(), "\n")
+	for _, key := range keys[:len(keys)-1] { // the last line is empty or cut off
+		if value, err := storagetest.Get(t.Context(), s, key); err != nil || value != key {
+			t.Fatalf("acknowledged key %s: got %q, %v; want the key as its value", key, value, err)
+		}
+	}
+}

@@ -1,0 +1,151 @@
+package boltdb
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"os"
+	"runtime/debug"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/internal/disk"
+)
+
+// This file decides which commits write bbolt's freelist, and prepares the start of a file that lacks it.
+//
+// A commit writes the list whole, at 8 bytes for each free page. Without the list, bbolt rebuilds it after a crash or a failed
+// commit, by walking all pages in use.
+
+const (
+	// maxFreelist is the number of free pages up to which a commit writes their list. A small commit then writes about four
+	// times as many bytes. Only Close writes a longer list.
+	maxFreelist = 8192
+
+	// shortFreelist replaces maxFreelist in two cases. A Snapshot keeps every copy of the list, so a long one would make the
+	// file grow exponentially. And on a full disk, the file may have no run of free pages for a long list.
+	shortFreelist = 1024
+
+	// minFreeBytes is the free space below which the disk counts as full. It leaves a margin for other writers.
+	minFreeBytes = 4 << 20
+
+	// fullDiskTime is how long the disk also counts as full after a failed commit. The free space does not show a user's
+	// quota, and is unknown on Windows.
+	fullDiskTime = 10 * time.Minute
+)
+
+// wantsFreelist reports whether the next commit should write the freelist. The caller holds mu.
+func (s *Store) wantsFreelist() bool {
+	if s.closing {
+		return true
+	}
+
+	stats := s.db.Stats()
+	pages := stats.FreePageN + stats.PendingPageN
+	if pages <= shortFreelist {
+		return true
+	}
+	return pages <= maxFreelist && s.snapshotCount.Load() == 0 && s.canGrow()
+}
+
+// canGrow reports whether the disk seems to have room for a long freelist at the end of the file. The caller holds mu.
+func (s *Store) canGrow() bool {
+	if time.Since(s.failedAt) < fullDiskTime {
+		return false
+	}
+
+	file, err := os.Open(s.db.Path())
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+
+	free, total := disk.Space(file)
+	return total == 0 || free >= minFreeBytes
+}
+
+// writeMissingFreelist makes an empty commit, if that adds the freelist. If it fails, the next Open only takes longer.
+func (s *Store) writeMissingFreelist() {
+	_ = s.Update(context.Background(), func(storage.Tx) error {
+		if s.lacksFreelist.Load() && s.wantsFreelist() {
+			s.open.written = true
+		}
+		return nil
+	})
+}
+
+// preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache,
+// since bbolt turns readahead off and would wait for the disk at each page. An error means that the file is damaged.
+//
+// A file of more than cacheBytes is neither read nor checked, because each pass would go to the disk again. 0 means no limit.
+func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (lacksFreelist bool, _ error) {
+	// The file may be new, or in use. The caller's own attempt to open it reports any failure.
+	file, err := os.Open(path)
+	if err != nil {
+		return false, nil
+	}
+	defer file.Close()
+
+	db, err := bolt.Open(path, 0, &bolt.Options{Timeout: time.Second, ReadOnly: true}) // this loads no freelist
+	if err != nil {
+		return false, nil
+	}
+	defer db.Close()
+
+	err = db.View(func(tx *bolt.Tx) error {
+		lacksFreelist = isFreelistMissing(file, tx)
+		if !lacksFreelist {
+			return nil
+		}
+
+		if cacheBytes > 0 && tx.Size() > cacheBytes {
+			log.Warn("this start is slow, because the store must be read whole and does not fit in memory: "+
+				"let it finish, then add memory or move to PostgreSQL", "path", path, "store_bytes", tx.Size(), "memory_bytes", cacheBytes)
+			return nil
+		}
+
+		buffer := make([]byte, 1<<20)
+		for offset := int64(0); offset < tx.Size(); offset += int64(len(buffer)) {
+			_, _ = file.ReadAt(buffer, offset) // an unreadable page matters only if it is in use
+		}
+		return checkPages(tx)
+	})
+	return lacksFreelist, err
+}
+
+// isFreelistMissing reads the freelist's page number from a transaction's meta page, because bbolt does not export it.
+func isFreelistMissing(file *os.File, tx *bolt.Tx) bool {
+	const freelistOffset = 48 // after the page header, magic, version, page size, flags and root bucket
+	metaPage := tx.ID() % 2
+
+	var number [8]byte
+	_, err := file.ReadAt(number[:], int64(metaPage*tx.DB().Info().PageSize+freelistOffset))
+	return err == nil && binary.NativeEndian.Uint64(number[:]) == math.MaxUint64
+}
+
+// checkPages visits all keys. bbolt's own walk panics on a damaged page, in a goroutine where nobody can recover.
+func checkPages(tx *bolt.Tx) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("%v", cause)
+		}
+	}()
+
+	return tx.ForEach(func(_ []byte, bucket *bolt.Bucket) error {
+		var previous []byte
+		return bucket.ForEach(func(key, _ []byte) error {
+			if bytes.Compare(previous, key) >= 0 {
+				return errors.New("its keys are out of order")
+			}
+			previous = key
+			return nil
+		})
+	})
+}

@@ -1,0 +1,80 @@
+package boltdb
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/dcann/dcann/apps/storage"
+)
+
+// wipePages is the number of pages that Wipe checks in one step, during which it blocks Updates.
+const wipePages = 1024
+
+// Wipe implements storage.Wiper. bbolt never changes a page in place, so deleted values, such as an erased customer's data,
+// remain in its free pages. Wipe overwrites these pages with zeros, through a second handle of the file. It waits for
+// running Snapshots.
+func (s *Store) Wipe(ctx context.Context) error {
+	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
+	if err != nil {
+		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
+	}
+
+	for first := 0; err == nil; first += wipePages {
+		err = s.wipeFrom(ctx, f, first)
+	}
+	if err == io.EOF {
+		err = f.Sync()
+	}
+
+	closeErr := f.Close()
+	if err := errors.Join(err, closeErr); err != nil {
+		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
+	}
+	return nil
+}
+
+// wipeFrom wipes the free pages among the wipePages pages from first on. It returns io.EOF at the end of the file.
+func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
+	// Wait for running Snapshots here, and not inside the Update below, where the wait would block all other Updates.
+	s.snapshots.Lock()
+	defer s.snapshots.Unlock()
+
+	// The Update writes no row. It only keeps other writers from reusing a free page while that page is overwritten.
+	return s.Update(ctx, func(storage.Tx) error {
+		// Taking the lock waits for the running Views. A View that began before the last commit may still read a page that
+		// is free by now. Views that begin later cannot, so the lock is released at once.
+		s.views.Lock()
+		size := s.db.Info().PageSize
+		s.views.Unlock()
+
+		page := make([]byte, size)
+		zeros := make([]byte, size)
+		for id := first; id < first+wipePages; id++ {
+			// info is nil beyond the last page in use. Wipe those pages too, since a failed commit may have written there.
+			info, err := s.open.tx.Page(id)
+			if err != nil {
+				return err
+			}
+			if info != nil && info.Type != "free" {
+				continue
+			}
+
+			at := int64(id) * int64(size)
+			if _, err := f.ReadAt(page, at); err != nil {
+				return err
+			}
+			if bytes.Equal(page, zeros) {
+				continue
+			}
+			_, err = f.WriteAt(zeros, at)
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

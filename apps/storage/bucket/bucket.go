@@ -1,0 +1,183 @@
+// Package bucket keeps a gate's blobs in an S3 bucket, where several gates of one provider can share them. Each blob
+// is one object, named prefix/name.
+//
+// A gate that is killed during a large upload leaves its parts behind. They belong to no object, and a lifecycle
+// rule of the bucket (AbortIncompleteMultipartUpload) removes them.
+package bucket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/s3"
+)
+
+// Options says where the bucket is. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or else from
+// the shared file of credentials (AWS_SHARED_CREDENTIALS_FILE, AWS_PROFILE).
+type Options struct {
+	// Endpoint is the server's URL, such as https://s3.example. The default is AWS_ENDPOINT_URL_S3, then
+	// AWS_ENDPOINT_URL, then Amazon S3.
+	Endpoint string
+	// Region defaults to AWS_REGION, then AWS_DEFAULT_REGION, then the region that the server reports.
+	Region string
+	// InstanceCredentials allows, as a last resort, the role of this machine, container or pod. That asks the
+	// cloud's metadata service.
+	InstanceCredentials bool
+	// TempDir is where an upload buffers its current part of up to 8 MiB, when other uploads use all 64 MiB of the memory
+	// buffers. The default is os.TempDir.
+	TempDir string
+}
+
+// Store is a storage.Blobs.
+type Store struct {
+	client         *s3.Client
+	bucket, prefix string
+	tempDir        string
+	memory         chan []byte // the free buffers for parts; a nil one is not yet allocated
+}
+
+func newStore(bucket, prefix, tempDir string) *Store {
+	s := &Store{bucket: bucket, prefix: prefix, tempDir: tempDir, memory: make(chan []byte, partsInMemory)}
+	for range partsInMemory {
+		s.memory <- nil
+	}
+	return s
+}
+
+// Open checks that the bucket of location, s3://bucket or s3://bucket/prefix, exists. The credentials must allow
+// ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
+func Open(ctx context.Context, location string, o Options) (*Store, error) {
+	bucket, prefix, err := s3.ParseLocation(location)
+	if err != nil {
+		return nil, asStorageError(err)
+	}
+
+	s := newStore(bucket, prefix, o.TempDir)
+	if err := s.connect(o); err != nil {
+		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
+	}
+
+	// Without the permission GetBucketLocation, the client assumes us-east-1. The refusal names the right region.
+	err = s.exists(ctx)
+	if region := s.client.OtherRegion(err); region != "" && s.client.Region == "" {
+		s.client.CloseIdle()
+		o.Region = region
+		if err := s.connect(o); err != nil {
+			return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
+		}
+		err = s.exists(ctx)
+	}
+
+	if err != nil {
+		err = s.explain(ctx, err)
+		return nil, errors.Join(fmt.Errorf("cannot open bucket %s at %s: %w", s.bucket, s.client.EndpointURL(), err), s.Close())
+	}
+	return s, nil
+}
+
+// connect creates the S3 client.
+func (s *Store) connect(o Options) (err error) {
+	s.client, err = s3.Connect(s3.Options{Endpoint: o.Endpoint, Region: o.Region, InstanceCredentials: o.InstanceCredentials,
+		Setting: "bucket", Owner: "the gate"})
+	return asStorageError(err)
+}
+
+// asStorageError gives a wrong setting the type that the callers of a store look for.
+func asStorageError(err error) error {
+	if wrong, ok := err.(s3.SettingError); ok {
+		return storage.SettingError(wrong)
+	}
+	return err
+}
+
+// Open begins to fetch the blob. Reading it from the start takes no further request.
+func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error) {
+	if err := storage.CheckName(name); err != nil {
+		return nil, err
+	}
+
+	fetch := func(from int64) (io.ReadCloser, int64, error) {
+		var o minio.GetObjectOptions
+		if from > 0 {
+			o.Set("Range", fmt.Sprintf("bytes=%d-", from))
+		}
+		body, info, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, name), o)
+		return body, info.Size, wrapError("read", name, err)
+	}
+
+	body, size, err := fetch(0)
+	if err != nil {
+		return nil, err
+	}
+	return &object{fetch: fetch, size: size, body: body}, nil
+}
+
+// Delete removes the object. A bucket with versioning keeps its content.
+func (s *Store) Delete(ctx context.Context, name string) error {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+
+	err := s.client.RemoveObject(ctx, s.bucket, path.Join(s.prefix, name), minio.RemoveObjectOptions{})
+	err = wrapError("delete", name, err)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// List implements storage.Lister. It skips objects in subfolders of the prefix.
+func (s *Store) List(ctx context.Context, fn func(name string) error) error {
+	return s.ListFrom(ctx, "", func(name, _ string) error { return fn(name) })
+}
+
+// ListFrom implements storage.ResumableLister. A position is a name.
+func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
+	prefix := strings.TrimPrefix(s.prefix+"/", "/")
+	options := minio.ListObjectsOptions{Prefix: prefix}
+	if position != "" {
+		options.StartAfter = prefix + position
+	}
+
+	for object := range s.client.ListObjectsIter(ctx, s.bucket, options) {
+		if object.Err != nil {
+			return wrapError("list", "names", object.Err)
+		}
+		if name := strings.TrimPrefix(object.Key, prefix); storage.CheckName(name) == nil {
+			if err := fn(name, name); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err() // a cancelled listing ends without an error of its own
+}
+
+// Close closes the idle connections.
+func (s *Store) Close() error {
+	s.client.CloseIdle()
+	return nil
+}
+
+// wrapError maps an S3 error to the errors of package storage, and adds what was being done.
+func wrapError(doing, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	switch refusal := minio.ToErrorResponse(err); {
+	case refusal.Code == minio.NoSuchKey:
+		err = storage.ErrNotFound
+	case refusal.StatusCode == http.StatusInsufficientStorage, strings.HasSuffix(refusal.Code, "QuotaExceeded"):
+		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
+	case s3.IsUnavailable(err):
+		err = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+	}
+	return fmt.Errorf("%s blob %s: %w", doing, name, err)
+}

@@ -1,0 +1,69 @@
+//go:build e2e
+
+package bucket
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/minio/minio-go/v7/pkg/lifecycle"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+)
+
+// openWithPolicy opens the bucket with temporary credentials of the test's MinIO server, limited by a policy's statements.
+func openWithPolicy(t *testing.T, endpoint, statements string) *Store {
+	storagetest.LimitCredentials(t, endpoint, statements)
+	s, err := Open(t.Context(), "s3://vault/files", Options{Endpoint: endpoint, Region: "us-east-1"})
+	must(t, err)
+	t.Cleanup(func() { s.Close() })
+	return s
+}
+
+func TestPruneMarkInVersionedBucket(t *testing.T) {
+	const allowAll = `{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]}`
+	const keepVersions = `{"Effect":"Deny","Action":["s3:DeleteObjectVersion"],"Resource":["arn:aws:s3:::*"]}`
+	ctx := t.Context()
+	endpoint := storagetest.MinIO(t)
+	allowed := openWithPolicy(t, endpoint, allowAll)
+	denied := openWithPolicy(t, endpoint, allowAll+","+keepVersions)
+
+	prune := func(owner string, want int, wantMark string) {
+		t.Helper()
+		if removed, err := allowed.PruneMark(ctx, owner); err != nil || removed != want {
+			t.Fatalf("PruneMark(%s): got %d, %v; want %d", owner, removed, err, want)
+		}
+		if text, err := allowed.ReadMark(ctx, owner); err != nil || text != wantMark {
+			t.Fatalf("ReadMark(%s): got %q, %v; want %q", owner, text, err, wantMark)
+		}
+	}
+
+	must(t, allowed.WriteMark(ctx, "a", "unversioned"))
+	prune("a", 0, "unversioned")
+
+	// Credentials that cannot delete versions still renew the mark.
+	must(t, allowed.client.EnableVersioning(ctx, "vault"))
+	for i := range maxPruned + 2 {
+		must(t, denied.WriteMark(ctx, "a", strconv.Itoa(i)))
+	}
+	for _, owner := range []string{"a", "ab", "ab"} {
+		must(t, denied.WriteMark(ctx, owner, "last"))
+	}
+	if removed, err := denied.PruneMark(ctx, "a"); err == nil || removed != 0 {
+		t.Fatalf("PruneMark without the permission: got %d, %v; want a refusal", removed, err)
+	}
+
+	// A backlog goes in steps, and another object's versions stay.
+	prune("a", maxPruned, "last")
+	prune("a", 2, "last")
+	prune("a", 0, "last")
+	prune("ab", 1, "last")
+
+	// A lifecycle rule for the mark alone does not end the warning about customers' files.
+	rule := lifecycle.Rule{ID: "gate-mark", Status: "Enabled", RuleFilter: lifecycle.Filter{Prefix: "files/" + markPrefix}}
+	rule.NoncurrentVersionExpiration.NoncurrentDays = 1
+	must(t, allowed.client.SetBucketLifecycle(ctx, "vault", &lifecycle.Configuration{Rules: []lifecycle.Rule{rule}}))
+	if warnings, err := denied.Check(ctx); err != nil || len(warnings) != 1 {
+		t.Errorf("Check: got %q, %v; want one warning", warnings, err)
+	}
+}

@@ -1,0 +1,153 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"syscall"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/s3"
+)
+
+const (
+	// A blob below this size is read into memory that is allocated just for it, and does not count towards partsInMemory.
+	// The number of such uploads needs no limit: each one's connection already takes about as much memory as its blob.
+	smallBlob = 32 << 10
+	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
+	partSize = 8 << 20
+	// This many uploads keep their current part in memory. Further uploads use a temporary file: if they waited for memory,
+	// a few slow clients could block everybody.
+	partsInMemory = 8
+)
+
+// Put uploads the blob with checksums, as a multipart upload if it is large. It splits the parts itself, because the S3
+// client allocates a large buffer for each upload, and rejects an unknown size at Google Cloud Storage.
+func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+	return s.put(ctx, name, r)
+}
+
+func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {
+	// The size is unknown, so read the beginning to see whether the blob is small.
+	head, err := io.ReadAll(io.LimitReader(r, smallBlob))
+	if err != nil {
+		return fmt.Errorf("cannot write blob %s: %w", name, err)
+	}
+
+	b := &buffer{}
+	if len(head) < smallBlob {
+		b.memory = make([]byte, 0, len(head))
+		r = bytes.NewReader(head)
+	} else {
+		if b, err = s.takeBuffer(); err != nil {
+			return fmt.Errorf("cannot write blob %s: %w", name, err)
+		}
+		defer func() { s.returnBuffer(b, err == nil) }()
+		r = io.MultiReader(bytes.NewReader(head), r)
+	}
+
+	// If the first part is full, more may follow. Otherwise it is the whole blob, and one request is enough.
+	first, err := b.fill(r)
+	if err != nil {
+		return fmt.Errorf("cannot write blob %s: %w", name, err)
+	}
+	if first.Size() == partSize {
+		return s.putParts(ctx, name, first, func() (s3.Part, error) { return b.fill(r) })
+	}
+
+	return wrapError("write", name, s.client.Put(ctx, s.bucket, path.Join(s.prefix, name), first))
+}
+
+// putParts makes a multipart upload of p, and of each part that next returns, until one is empty.
+func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func() (s3.Part, error)) (err error) {
+	upload, err := s.client.BeginUpload(ctx, s.bucket, path.Join(s.prefix, name))
+	if err != nil {
+		return wrapError("write", name, err)
+	}
+	defer func() {
+		if err != nil {
+			upload.Abort(ctx)
+		}
+	}()
+
+	for number := 1; p.Size() > 0; number++ {
+		if err := upload.Send(ctx, number, p); err != nil {
+			return wrapError("write", name, err)
+		}
+		if p, err = next(); err != nil {
+			return fmt.Errorf("cannot write blob %s: %w", name, err)
+		}
+	}
+	return wrapError("write", name, upload.Complete(ctx))
+}
+
+// buffer holds one part at a time: in file if that is set, and otherwise in memory.
+type buffer struct {
+	memory []byte
+	file   *os.File
+	chunk  []byte // for copying
+}
+
+// takeBuffer returns a memory buffer if one is free, and otherwise a temporary file.
+func (s *Store) takeBuffer() (*buffer, error) {
+	b := &buffer{chunk: make([]byte, smallBlob)}
+	select {
+	case b.memory = <-s.memory:
+		if b.memory == nil {
+			b.memory = make([]byte, 0, partSize)
+		}
+	default:
+		var err error
+		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
+			return nil, markFull(err)
+		}
+		_ = os.Remove(b.file.Name()) // so that a killed gate leaves nothing; Windows refuses while the file is open
+	}
+	return b, nil
+}
+
+// returnBuffer releases a buffer. sent says whether its upload succeeded.
+func (s *Store) returnBuffer(b *buffer, sent bool) {
+	switch {
+	case b.file != nil:
+		_ = b.file.Close()
+		_ = os.Remove(b.file.Name())
+	case sent:
+		s.memory <- b.memory
+	default: // the transport may still read the memory of a failed request, so the next upload must allocate anew
+		s.memory <- nil
+	}
+}
+
+// fill reads the next part, which is short or empty at the end of r. It can be read again until the next call.
+func (b *buffer) fill(r io.Reader) (s3.Part, error) {
+	sum := md5.New()
+	memory := bytes.NewBuffer(b.memory)
+	to := io.Writer(memory)
+	if b.file != nil {
+		to = io.NewOffsetWriter(b.file, 0)
+	}
+
+	size, err := io.CopyBuffer(io.MultiWriter(to, sum), io.LimitReader(r, partSize), b.chunk)
+	from := io.ReaderAt(bytes.NewReader(memory.Bytes()))
+	if b.file != nil {
+		from = b.file
+	}
+	return s3.Part{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}, markFull(err)
+}
+
+func markFull(err error) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return fmt.Errorf("%w: %w", storage.ErrFull, err)
+	}
+	return err
+}

@@ -1,0 +1,330 @@
+// Package dir keeps a gate's blobs as files in a directory:
+//
+//	format       "1"
+//	a/ … 7/      each blob under the first character of its name
+//	uploads/     blobs that are being written
+//
+// It follows no symbolic link below the directory. Several processes may use one directory.
+package dir
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/internal/disk"
+)
+
+const (
+	format   = 1
+	uploads  = "uploads"
+	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
+
+	// The buffer sizes of fill. The start of a file is written with the small buffer, so that small files need little
+	// memory. The rest is written in large pieces, which Linux caches in large pages and later sends faster.
+	smallWrite, largeWrite = 64 << 10, 256 << 10
+
+	// reserve is how many bytes of the disk uploads must leave free; on a disk under 2 GiB, it is an eighth of the disk
+	// instead. The gate's database is often on the same disk. If uploads filled it, the gate could no longer record that
+	// a customer has revoked somebody's access.
+	reserve = 256 << 20
+)
+
+// Store is a storage.Blobs.
+type Store struct {
+	root    *os.Root
+	folders map[string]folder
+}
+
+// folder is a subdirectory that is kept open, which saves two system calls for each read. It has two handles to the same
+// directory, because an os.Root does not expose its file descriptor.
+type folder struct {
+	*os.Root
+	file *os.File // gives openRegular the descriptor for openat(2)
+}
+
+var errNotRegular = errors.New("the path is not a regular file")
+
+// Open opens the directory, creates it if necessary, and removes the temporary files of crashed uploads.
+func Open(dir string) (*Store, error) {
+	s := &Store{folders: map[string]folder{}}
+	if err := s.open(dir); err != nil {
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, markFull(err)), s.Close())
+	}
+	return s, nil
+}
+
+func (s *Store) open(dir string) (err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if s.root, err = os.OpenRoot(dir); err != nil {
+		return err
+	}
+
+	text, err := s.root.ReadFile("format")
+	fresh := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !fresh {
+		return err
+	}
+	if !fresh {
+		if err := checkFormat(string(text)); err != nil {
+			return err
+		}
+	}
+
+	for _, name := range append(strings.Split(alphabet, ""), uploads) {
+		if err := s.openFolder(name); err != nil {
+			return err
+		}
+	}
+	if err := s.removeLeftovers(); err != nil {
+		return err
+	}
+
+	// Mark a new directory with its format, and make its entry in the parent directory durable.
+	if fresh {
+		if err := s.write(context.Background(), "format", strings.NewReader(strconv.Itoa(format)+"\n")); err != nil {
+			return err
+		}
+		if err := syncDir(os.Open(filepath.Join(dir, ".."))); err != nil {
+			return err
+		}
+	}
+	return syncDir(s.root.Open("."))
+}
+
+func checkFormat(text string) error {
+	found, _ := strconv.Atoi(strings.TrimSpace(text))
+	if found > format {
+		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+			found, format)
+	}
+	if found != format {
+		return errors.New(`its file "format" was not written by a gate: name another directory`)
+	}
+	return nil
+}
+
+func (s *Store) openFolder(name string) error {
+	if err := s.root.Mkdir(name, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+
+	info, err := s.root.Lstat(name)
+	if err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		return fmt.Errorf("%q in the blob directory must be a directory, and not a link to one", name)
+	}
+
+	root, err := s.root.OpenRoot(name)
+	if err != nil {
+		return err
+	}
+	file, err := root.Open(".")
+	if err != nil {
+		return errors.Join(err, root.Close())
+	}
+	s.folders[name] = folder{root, file}
+	return nil
+}
+
+// removeLeftovers deletes the files in uploads/. It skips the running uploads of other processes, which hold a lock on their
+// files.
+func (s *Store) removeLeftovers() error {
+	folder := s.folders[uploads]
+	entries, err := fs.ReadDir(folder.FS(), ".")
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if !entry.Type().IsRegular() {
+			continue
+		}
+		f, err := folder.OpenFile(entry.Name(), os.O_RDWR, 0)
+		if err == nil {
+			if tryLock(f) {
+				err = folder.Remove(entry.Name())
+			}
+			_ = f.Close()
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// Put writes the blob to uploads/, and renames it to its final path once it is on disk.
+func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+
+	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
+		return fmt.Errorf("cannot write blob %s: %w", name, markFull(err))
+	}
+
+	folder := s.folders[name[:1]]
+	if err := syncDir(folder.Open(".")); err != nil {
+		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, markFull(err)), folder.Remove(name))
+	}
+	return nil
+}
+
+// write atomically creates the file target with the content of r. The caller syncs the directory.
+func (s *Store) write(ctx context.Context, target string, r io.Reader) (err error) {
+	temp := path.Join(uploads, rand.Text())
+	f, err := s.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_ = f.Close() // Sync has already reported any write error
+		if err != nil {
+			_ = s.root.Remove(temp) // if this fails, the next Open removes it
+		}
+	}()
+
+	tryLock(f) // another process's Open removes unlocked files from uploads/, as leftovers of a crash
+	if err := fill(ctx, f, r); err != nil {
+		return err
+	}
+	if err := f.Sync(); err != nil {
+		return err
+	}
+	return s.root.Rename(temp, target)
+}
+
+// fill copies r to f in steps, and checks ctx and the free space before each step.
+func fill(ctx context.Context, f *os.File, r io.Reader) error {
+	w := bufio.NewWriterSize(struct{ io.Writer }{f}, smallWrite) // hides ReadFrom, which would bypass the buffer
+	for {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if free, total := disk.Space(f); free < min(reserve, total/8) {
+			return fmt.Errorf("%w: the last %d KiB of the disk are kept for revocations and receipts", storage.ErrFull, free>>10)
+		}
+
+		step := int64(4 * w.Size())
+		n, err := w.ReadFrom(io.LimitReader(r, step))
+		if err != nil {
+			return err
+		}
+		if err := w.Flush(); err != nil || n < step {
+			return err
+		}
+
+		if w.Size() < largeWrite {
+			w = bufio.NewWriterSize(struct{ io.Writer }{f}, largeWrite)
+		}
+	}
+}
+
+// Open returns an *os.File, so that net/http can use sendfile.
+func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) {
+	if err := storage.CheckName(name); err != nil {
+		return nil, err
+	}
+
+	f, err := s.folders[name[:1]].openRegular(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = storage.ErrNotFound
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot open blob %s: %w", name, err)
+	}
+	return f, nil
+}
+
+// Delete removes the blob permanently. Readers that have it open can continue.
+func (s *Store) Delete(_ context.Context, name string) error {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+
+	folder := s.folders[name[:1]]
+	err := folder.Remove(name)
+	if err == nil {
+		err = syncDir(folder.Open("."))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("cannot delete blob %s: %w", name, err)
+	}
+	return nil
+}
+
+// List implements storage.Lister.
+func (s *Store) List(ctx context.Context, fn func(name string) error) error {
+	return s.ListFrom(ctx, "", func(name, _ string) error { return fn(name) })
+}
+
+// ListFrom implements storage.ResumableLister. A position is a subdirectory, within which names have no order.
+func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
+	start := max(0, strings.Index(alphabet, position))
+	for first := range strings.SplitSeq(alphabet[start:], "") {
+		if err := s.listFolder(ctx, first, func(name string) error { return fn(name, first) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Store) listFolder(ctx context.Context, first string, fn func(name string) error) error {
+	folder, err := s.folders[first].Open(".")
+	if err != nil {
+		return fmt.Errorf("list blobs: %w", err)
+	}
+	defer folder.Close()
+
+	for ctx.Err() == nil {
+		names, err := folder.Readdirnames(1000)
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("list blobs: %w", err)
+		}
+		for _, name := range names {
+			if storage.CheckName(name) != nil || name[:1] != first {
+				continue
+			}
+			if err := fn(name); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// Close releases the directory.
+func (s *Store) Close() (err error) {
+	for _, folder := range s.folders {
+		err = errors.Join(err, folder.file.Close(), folder.Close())
+	}
+	if s.root != nil {
+		err = errors.Join(err, s.root.Close())
+	}
+	return err
+}
+
+// markFull wraps an out-of-space error with storage.ErrFull.
+func markFull(err error) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG) {
+		return fmt.Errorf("%w: %w", storage.ErrFull, err)
+	}
+	return err
+}

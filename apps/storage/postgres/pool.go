@@ -1,0 +1,190 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/dcann/dcann/apps/storage"
+)
+
+// Timeouts. A connection that does not answer in time counts as dead.
+const (
+	responseTimeout  = 5 * time.Second  // for a connect, a read, and the start of a transaction
+	statementTimeout = 15 * time.Second // for a free connection, and for the statements of a transaction
+	// For a lock. It is longer than the 30 s after which the server ends a frozen gate's transaction, and frees its locks.
+	lockTimeout = 40 * time.Second
+)
+
+// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is "standby" or
+// "read-only" at a server that may lack the latest revocation. Every read selects it, because a connection pooler can change
+// the server behind an open connection.
+const serverIdentity = `case when pg_is_in_recovery() then 'standby'
+	when current_setting('default_transaction_read_only')::bool then 'read-only'
+	else extract(epoch from pg_postmaster_start_time())::text end`
+
+var (
+	errStandby  = errors.New("the server is a standby: name the primary in the URL, or promote this server")
+	errReadOnly = fmt.Errorf("%w (default_transaction_read_only is on): a managed PostgreSQL does that when its disk is "+
+		"nearly full, so check its free space, and then turn the setting off", storage.ErrReadOnly)
+)
+
+// pool holds the connections to the primary. It drops them all when the primary fails or is demoted.
+type pool struct {
+	conns           *pgxpool.Pool
+	credentials     *credentials
+	responseTimeout time.Duration
+	epoch           atomic.Uint64 // rises whenever the server may have changed, so that the gate checks for lost writes
+	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
+
+	mu     sync.Mutex
+	server string // the last value of serverIdentity
+}
+
+func newPool(ctx context.Context, url string, config *pgxpool.Config) (p *pool, err error) {
+	p = &pool{responseTimeout: responseTimeout, credentials: &credentials{url: url, last: config.ConnConfig.Copy()}}
+	config.BeforeConnect = p.credentials.apply
+	config.ConnConfig.ValidateConnect = p.validate
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire retries instead
+	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
+	return p, err
+}
+
+// validate checks a new connection. After an error, pgx tries the next host in the URL.
+func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
+	row, err := lastRow(ctx, conn, `select `+serverIdentity+`, pg_backend_pid()`)
+	if err != nil {
+		return err
+	}
+
+	// A server announces its process id at login. A pooler announces a made-up one, which differs from pg_backend_pid.
+	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) {
+		p.behindPooler.Store(true)
+	}
+
+	if err := p.observeServer(string(row[0])); err != nil {
+		return err
+	}
+	p.epoch.Add(1)
+	return nil
+}
+
+// lastRow runs statements in one round trip. The last one must select one row.
+func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, error) {
+	results, err := conn.Exec(ctx, sql).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	return results[len(results)-1].Rows[0], nil
+}
+
+// observeServer takes a value of serverIdentity, and raises the epoch if the server has changed. It fails for a read-only
+// server.
+func (p *pool) observeServer(server string) error {
+	switch server {
+	case "standby":
+		return errStandby
+	case "read-only":
+		return errReadOnly
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if server != p.server {
+		p.server = server
+		p.epoch.Add(1)
+	}
+	return nil
+}
+
+// arguments returns a statement's arguments for pgx. Behind a pooler it adds an option that turns off named prepared
+// statements: the next transaction may get another server connection, which lacks the name or already uses it.
+func (p *pool) arguments(args ...any) []any {
+	if p.behindPooler.Load() {
+		return append([]any{pgx.QueryExecModeExec}, args...)
+	}
+	return args
+}
+
+// statement is a function that uses a connection. Its context has a timeout.
+type statement func(context.Context, *pgx.Conn) error
+
+// connection is a connection that is taken from the pool until release.
+type connection struct {
+	*pool
+	conn *pgxpool.Conn
+	lost error // why the connection was dropped; nil while it works
+}
+
+// acquire takes a connection from the pool, runs the caller's first statement on it, and returns the connection if that
+// succeeds. An idle connection may have died unnoticed, so acquire retries once with a new connection.
+func (p *pool) acquire(ctx context.Context, firstStatement statement) (*connection, error) {
+	for attempt := 1; ; attempt++ {
+		waiting, cancel := context.WithTimeout(ctx, statementTimeout)
+		conn, err := p.conns.Acquire(waiting)
+		cancel()
+		if err != nil && ctx.Err() == nil {
+			err = fmt.Errorf("%w: %w", storage.ErrUnavailable, p.credentials.explain(err))
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		c := &connection{pool: p, conn: conn}
+		err = c.run(ctx, p.responseTimeout, firstStatement)
+		if err == nil {
+			return c, nil
+		}
+		c.release()
+		if c.lost == nil || attempt == 2 {
+			return nil, err
+		}
+	}
+}
+
+// run runs a statement with a timeout. If the connection fails, it drops all connections, since they lead to the same
+// server.
+func (c *connection) run(ctx context.Context, timeout time.Duration, do statement) error {
+	if c.lost != nil {
+		return c.lost
+	}
+
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn := c.conn.Conn()
+	wasClosed := conn.IsClosed() // by an earlier statement whose caller cancelled it
+	err := do(limited, conn)
+	if err == nil || ctx.Err() != nil || wasClosed {
+		return err
+	}
+	if !conn.IsClosed() && !isOutage(err) { // an ordinary SQL error
+		return err
+	}
+
+	// The server is lost. Take the connection out of the pool before closing it. Otherwise it would count against the pool's
+	// size while pgx tries to cancel the statement at the dead server.
+	_ = c.conn.Hijack().Close(limited)
+	c.conns.Reset()
+	c.lost = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+	return c.lost
+}
+
+func (c *connection) release() { c.conn.Release() }
+
+// isOutage reports whether an error means that the server is gone, shutting down, or no longer the primary.
+func isOutage(err error) bool {
+	const connectionException, shutdown, readOnly = "08", "57P", "25006" // SQLSTATE codes and their prefixes
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return strings.HasPrefix(e.Code, connectionException) || strings.HasPrefix(e.Code, shutdown) || e.Code == readOnly
+	}
+	return errors.Is(err, errStandby) || errors.Is(err, errReadOnly)
+}

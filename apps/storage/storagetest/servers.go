@@ -1,0 +1,142 @@
+//go:build e2e
+
+package storagetest
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// Password is that of the PostgreSQL user, and the secret key of the S3 server.
+const Password = "only-for-this-test"
+
+// S3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
+// sets the credentials in the environment, so the test cannot be parallel.
+func S3(t testing.TB) (endpoint string) {
+	t.Helper()
+	weed := testkit.Tool(t, "weed")
+	dir := t.TempDir()
+	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
+		"actions":["Admin","Read","Write","List"]}]}`
+	Must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
+
+	cmd := exec.Command(weed, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
+		"-master.electionTimeout=1s", "-master.volumeSizeLimitMB=1024", "-volume.max=20", "-volume.minFreeSpace=0",
+		"-filer.localSocket=filer.sock", "-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0")
+	cmd.Dir = dir
+	cmd.Env = []string{"HOME=" + dir, "TMPDIR=" + dir}
+	ports := make([]string, 8)
+	for i := range ports {
+		ports[i] = testkit.Port(t)
+	}
+	for i, part := range []string{"s3", "master", "volume", "filer"} {
+		cmd.Args = append(cmd.Args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
+		// SeaweedFS makes these sockets whatever TMPDIR says, and leaves them when it is killed.
+		t.Cleanup(func() { _ = os.Remove("/tmp/seaweedfs-" + part + "-grpc-" + ports[2*i+1] + ".sock") })
+	}
+
+	return startS3(t, cmd, "127.0.0.1:"+ports[0])
+}
+
+// MinIO is like S3, with a MinIO server.
+func MinIO(t testing.TB) (endpoint string) {
+	t.Helper()
+	host := "127.0.0.1:" + testkit.Port(t)
+	cmd := exec.Command(testkit.Tool(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")
+	cmd.Dir = t.TempDir()
+	cmd.Env = []string{"HOME=" + cmd.Dir, "MINIO_ROOT_USER=gate", "MINIO_ROOT_PASSWORD=" + Password,
+		"MINIO_BROWSER=off", "MINIO_UPDATE=off"}
+	return startS3(t, cmd, host)
+}
+
+// startS3 starts a server, creates its bucket, and sets the credentials.
+func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
+	t.Helper()
+	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", Password, ""), MaxRetries: 1})
+	Must(t, err)
+	start(t, cmd, os.Kill, func(ctx context.Context) error {
+		made := client.MakeBucket(ctx, "vault", minio.MakeBucketOptions{})
+		if _, err := client.PutObject(ctx, "vault", "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{}); err != nil {
+			return errors.Join(made, err)
+		}
+		return client.RemoveObject(ctx, "vault", "ready", minio.RemoveObjectOptions{})
+	})
+
+	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", Password)
+	t.Setenv("AWS_SESSION_TOKEN", "")
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(cmd.Dir, "none"))
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(cmd.Dir, "none"))
+	return "http://" + host
+}
+
+// Solid starts the Community Solid Server on loopback for the rest of the test, and returns the URL of its root,
+// where anybody may write. It keeps its files in a directory.
+func Solid(t testing.TB) (base string) {
+	t.Helper()
+	const program = "internal/testkit/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
+	root := proc.Output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}"))
+	server := filepath.Join(strings.TrimSpace(root), program)
+	if _, err := os.Stat(server); err != nil {
+		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in apps/storage/storagetest/solid", err)
+	}
+
+	// The server has no setting for its address. So it listens on a Unix socket, and forward passes loopback on to that.
+	socket := filepath.Join(sharedDir(t), "s")
+	front, err := net.Listen("tcp", "127.0.0.1:0")
+	Must(t, err)
+	base = "http://" + front.Addr().String() + "/"
+	forward(t, front, socket)
+
+	cmd := exec.Command(testkit.Tool(t, "node"), server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
+		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
+	cmd.Dir = filepath.Dir(socket)
+	proc.Start(t, cmd)
+	// On a busy machine, its start takes longer than Await waits.
+	testkit.Within(t, 4*testkit.Patience, func() error { return answers(http.MethodHead, base)(t.Context()) })
+	return base
+}
+
+// forward passes the connections of front on to a Unix socket. Each ends when either side closes it.
+func forward(t testing.TB, front net.Listener, socket string) {
+	var wg sync.WaitGroup
+	t.Cleanup(func() {
+		_ = front.Close()
+		wg.Wait()
+	})
+
+	pipe := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		_ = to.Close()
+	}
+	wg.Go(func() {
+		for {
+			in, err := front.Accept()
+			if err != nil {
+				return
+			}
+			out, err := net.Dial("unix", socket)
+			if err != nil {
+				_ = in.Close()
+				continue
+			}
+			wg.Go(func() { pipe(in, out) })
+			wg.Go(func() { pipe(out, in) })
+		}
+	})
+}

@@ -1,0 +1,80 @@
+package webwallet
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/apps/offers"
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// CollectOffers keeps the list at offers.Path up to date, until ctx is done. Call it once; until then, the list is
+// empty. The guarded transport is used for requests to companies' domains: see package fetch.
+func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
+	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
+	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)
+}
+
+func (h *Host) publishOffers(list offers.List) {
+	text, _ := json.Marshal(list) // cannot fail: the list was decoded from JSON
+	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
+}
+
+// listOffers serves the same list to every visitor. It rejects a query string, so that no client starts sending one.
+func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
+	if r.URL.RawQuery != "" {
+		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)
+	}
+	h.offers.Load().serve(patientWriter{w}, r)
+	return nil
+}
+
+// patientWriter extends the write deadline on each write. A long list takes minutes on a slow link.
+type patientWriter struct{ http.ResponseWriter }
+
+func (w patientWriter) Write(p []byte) (int, error) {
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // a test recorder supports no deadlines
+	return w.ResponseWriter.Write(p)
+}
+
+// companies implements offers.Source.
+type companies struct {
+	host           *Host
+	guarded, local http.RoundTripper
+}
+
+func (c companies) Countries(ctx context.Context) (codes []registry.Country) {
+	for _, country := range c.host.resolver.Countries(ctx) {
+		codes = append(codes, country.Code)
+	}
+	return codes
+}
+
+func (c companies) Recipients(ctx context.Context, code registry.Country) ([]registry.ID, error) {
+	for _, country := range c.host.resolver.Countries(ctx) {
+		if country.Code == code {
+			return c.host.resolver.Recipients(ctx, country)
+		}
+	}
+	return nil, nil
+}
+
+func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	return c.host.resolver.Prove(ctx, id)
+}
+
+// Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could make
+// a public wallet host connect to the host's own local ports.
+func (c companies) Transport(ctx context.Context) http.RoundTripper {
+	if _, only := c.host.testCountries(ctx); only {
+		return c.local
+	}
+	return c.guarded
+}

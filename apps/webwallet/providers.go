@@ -1,0 +1,103 @@
+package webwallet
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	resolverserver "github.com/dcann/dcann/resolver/server"
+)
+
+// provider is an entry of the list of providers, or of attestors.
+type provider struct {
+	ID       registry.ID      `json:"id"`
+	Name     string           `json:"name"`
+	Country  registry.Country `json:"country"`
+	Domain   string           `json:"domain,omitzero"`
+	Endpoint string           `json:"endpoint,omitzero"`
+
+	Suggested bool `json:"suggested,omitzero"` // set by Host.SuggestedVault
+}
+
+// providerOf returns the fields of a verified record that the page needs.
+func providerOf(c resolverserver.Country, r *resolver.Result) provider {
+	record := r.Content()
+	entry := provider{ID: r.ID, Name: record.Name, Country: c.Code, Domain: record.Domain}
+	if len(record.Endpoints) > 0 {
+		entry.Endpoint = record.Endpoints[0].URL
+	}
+	return entry
+}
+
+func providersOf(c resolverserver.Country, found []*resolver.Result) (all []provider) {
+	for _, r := range found {
+		all = append(all, providerOf(c, r))
+	}
+	return all
+}
+
+// prover returns a function to use as providerLists.prove. The function accepts an organisation only if active returns
+// true for its verified record.
+func (h *Host) prover(active func(*grant.Party) bool) func(context.Context, resolverserver.Country, registry.ID) (provider, bool) {
+	return func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
+		r, err := h.resolver.Prove(ctx, id)
+		party := resolver.Party(r, err)
+		if !active(&party) {
+			return provider{}, false
+		}
+		return providerOf(c, r), true
+	}
+}
+
+func (h *Host) scanProviders(ctx context.Context, c resolverserver.Country) ([]provider, error) {
+	found, err := h.resolver.Providers(ctx, c)
+	return providersOf(c, found), err
+}
+
+func (h *Host) scanAttestors(ctx context.Context, c resolverserver.Country) ([]provider, error) {
+	found, err := h.resolver.Attestors(ctx, c)
+	return providersOf(c, found), err
+}
+
+func (h *Host) listProviders(w http.ResponseWriter, r *http.Request) error {
+	return h.listAll(w, r, "providers", &h.providers, h.SuggestedVault)
+}
+
+func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
+	return h.listAll(w, r, "attestors", &h.attestors, "")
+}
+
+// listAll serves the lists of all countries as one JSON field, whose name is given by member. The field "unreachable"
+// has the countries whose lists are incomplete.
+func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
+	countries := h.resolver.Countries(r.Context())
+	lists := make([][]provider, len(countries))
+	complete := make([]bool, len(countries))
+	var work sync.WaitGroup
+	for i, c := range countries {
+		work.Go(func() { lists[i], complete[i] = from.of(c) })
+	}
+	work.Wait()
+
+	var unreachable []registry.Country
+	for i, c := range countries {
+		if !complete[i] {
+			unreachable = append(unreachable, c.Code)
+		}
+	}
+
+	providers := slices.Concat(lists...)
+	for i := range providers {
+		providers[i].Suggested = providers[i].ID == suggested
+	}
+	slices.SortFunc(providers, func(a, b provider) int {
+		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), cmp.Compare(a.ID, b.ID))
+	})
+	return writeJSON(w, map[string]any{member: slices.Compact(providers), "unreachable": unreachable})
+}

@@ -1,0 +1,295 @@
+package accreditation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/names"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Application is what an organisation asks to have accredited, from its verified history.
+type Application struct {
+	Head     *registry.Operation // the newest, which carries the record in force; or an update that is handed in
+	Standing wire.Standing
+
+	handedIn   bool               // the registry does not have Head yet
+	updated    wire.Time          // when the registry accepted its newest operation
+	uses       []registry.Purpose // that are accredited now
+	accredited *registry.Record   // as the last active status confirmed it; nil if there was none, or if unknown is set
+	records    []*registry.Record // that it has had; the last is in force
+	unknown    error              // why accredited could not be fetched
+}
+
+// FetchApplication reads an organisation that can be accredited. c should read linearizably.
+func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, error) {
+	asked, _, err := fetchApplication(ctx, c, id)
+	return asked, err
+}
+
+func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, *registry.Replay, error) {
+	history, _, err := c.Replay(ctx, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := program.ExpectKind(history, registry.Organisation); err != nil {
+		return nil, nil, err
+	}
+
+	shown, err := c.Record(ctx, id)
+	operations := history.Operations()
+	head := operations[len(operations)-1].Operation
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case head.Record == nil || shown.Organisation == nil || shown.Status != registry.Active:
+		return nil, nil, registry.Errorf(registry.Gone, "the record of organisation %s is %s, so it cannot be accredited",
+			id, shown.Status)
+	case shown.Organisation.Status == registry.OrgRevoked:
+		return nil, nil, registry.Errorf(registry.Conflict, "the accreditation of %s is revoked, which is final: "+
+			"the organisation cannot be accredited again", id)
+	}
+
+	asked := &Application{Head: head, Standing: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses,
+		records: recordsOf(history)}
+	if !IsApplicant(asked.Standing) {
+		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
+	}
+	return asked, history, nil
+}
+
+// HandedIn reports whether the application is an update that the registry does not have yet.
+func (p *Application) HandedIn() bool { return p.handedIn }
+
+// KeepsDomain reports whether the application has the domain that its last accreditation confirmed.
+func (p *Application) KeepsDomain() bool {
+	return p.accredited != nil && p.accredited.Domain == p.Head.Record.Domain
+}
+
+// statusesWait is how long the registry may take to publish its newest statuses.
+const statusesWait = 10 * time.Second
+
+// lastAccredited returns the record that the last active status has confirmed, or nil. Only bundles have statuses.
+func lastAccredited(ctx context.Context, c *client.Client, history *registry.Replay) (last *registry.Record, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, statusesWait)
+	defer cancel()
+	bundle, _, err := c.Bundle(ctx, history.Lineage().ID, proof.Query{}, true)
+	if err != nil || bundle.Record == nil {
+		return nil, err
+	}
+
+	records := map[registry.OpID]*registry.Record{}
+	for _, accepted := range history.Operations() {
+		records[accepted.Operation.Name] = accepted.Operation.Record
+	}
+
+	for _, entry := range bundle.Record.Entries {
+		if s, err := registry.ReplayStatus([]byte(entry.JWS)); err == nil && s.Status == registry.OrgActive {
+			last = records[s.Head]
+		}
+	}
+	return last, nil
+}
+
+// Entry returns the application as an entry of a queue, without the results of checks.
+func (p *Application) Entry() *Entry {
+	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Updated: p.updated,
+		Organisation: &p.Standing, AccreditedUses: p.uses}
+	return newEntry(shown, p.Head.Record)
+}
+
+// Detail is one value that an active status confirms.
+type Detail struct {
+	Name, Value string
+	Use         *registry.Purpose // if the value is a use
+	Change      string            // empty if there is none
+}
+
+// Details returns what an active status would confirm.
+func (p *Application) Details() []Detail {
+	return compare(cmp.Or(p.accredited, p.Head.Record), p.Head.Record)
+}
+
+// ChangesSince returns the details that have changed since an earlier decision.
+func (p *Application) ChangesSince(d Decision) ([]Detail, error) {
+	then, err := registry.ReplayOperation([]byte(d.Operation))
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(compare(then.Record, p.Head.Record), func(d Detail) bool { return d.Change == "" }), nil
+}
+
+func compare(was, record *registry.Record) (all []Detail) {
+	before := identityOf(was)
+	for i, now := range identityOf(record) {
+		if now != before[i] {
+			now.Change = "CHANGED, was " + before[i].Value
+		}
+		all = append(all, now)
+	}
+
+	for _, use := range record.Uses {
+		d := Detail{Name: "use", Value: render.FormatUse(use), Use: &use}
+		if !slices.ContainsFunc(was.Uses, use.Equal) {
+			d.Change = "NEW"
+		}
+		all = append(all, d)
+	}
+
+	for _, use := range was.Uses {
+		if !slices.ContainsFunc(record.Uses, use.Equal) {
+			all = append(all, Detail{"no longer", render.FormatUse(use), &use, "DROPPED"})
+		}
+	}
+
+	for _, e := range record.Endpoints {
+		all = append(all, Detail{Name: "endpoint", Value: e.URL + " (it can change without you)"})
+	}
+	return all
+}
+
+// lines returns Details as text.
+func (p *Application) lines() (lines []string) {
+	for _, d := range p.Details() {
+		lines = append(lines, line(d.Name, d.Value+render.After("  <- ", d.Change)))
+	}
+	return lines
+}
+
+// line returns a row for Session.Say.
+func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
+
+// unredacted keeps Session.Say from hiding what looks like a password in a URL: all that is signed must be seen.
+func unredacted(value string) string {
+	if outbound.Redact(value) == value {
+		return value
+	}
+	return strings.ReplaceAll(value, "://", `:\x2f/`)
+}
+
+// IsFirst reports whether the organisation is pending, and has never been accredited.
+func (p *Application) IsFirst() bool {
+	return p.Standing.Status == registry.OrgPending && p.unknown == nil && p.accredited == nil
+}
+
+// Summary returns in one line what an active status would confirm.
+func (p *Application) Summary() string {
+	var parts []string
+	for _, d := range p.Details() {
+		if d.Value != "none" && d.Name != "endpoint" {
+			parts = append(parts, d.Name+" "+unredacted(d.Value))
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.
+func (p *Application) Describe(epoch uint64) []string {
+	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Standing.Status, render.After(": ", p.Standing.Reason))}
+	lines = append(lines, p.lines()...)
+	if p.handedIn {
+		lines = append(lines, describeHandedIn(p.Head))
+	}
+	if past := p.Past(); past != "" {
+		lines = append(lines, past)
+	}
+	if p.Standing.Epoch > 0 && epoch > p.Standing.Epoch {
+		lines = append(lines, epochRises(epoch))
+	}
+	return lines
+}
+
+func epochRises(to uint64) string {
+	return fmt.Sprintf("the epoch rises to %d: the permissions that people gave to it end", to)
+}
+
+// Past explains why Details marks no change. It is empty if Details does.
+func (p *Application) Past() string {
+	switch {
+	case p.unknown != nil:
+		return fmt.Sprintf("WARNING: what has changed since its last accreditation is not known: %v", p.unknown)
+	case p.accredited == nil:
+		return "it has never been accredited"
+	case !slices.ContainsFunc(p.Details(), func(d Detail) bool { return d.Change != "" }):
+		return "nothing of this has changed since its last accreditation"
+	}
+	return ""
+}
+
+// MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have. Such an
+// application must not be approved until the operator has said whether the owner is the same.
+func (p *Application) MayBeSold() bool {
+	switch {
+	case p.accredited != nil:
+		return !sameLegalIdentity(p.accredited, p.Head.Record)
+	case p.unknown == nil: // it has never been accredited
+		return false
+	case p.Standing.Status == registry.OrgActive: // so the record in force is accredited
+		return !sameLegalIdentity(p.records[len(p.records)-1], p.Head.Record)
+	}
+	return hasOtherIdentity(p.records, p.Head.Record)
+}
+
+// SaleSigns says why MayBeSold is true.
+func (p *Application) SaleSigns() string {
+	if p.accredited == nil {
+		return "the organisation's name, LEI or jurisdiction may have changed since its last accreditation"
+	}
+	return fmt.Sprintf("the organisation's name, LEI or jurisdiction has changed since it was accredited as %q", p.accredited.Name)
+}
+
+// HadOtherIdentity reports whether an organisation has ever had another name, LEI or jurisdiction than now.
+func HadOtherIdentity(history *registry.Replay) bool {
+	return hasOtherIdentity(recordsOf(history), history.InForce())
+}
+
+func recordsOf(history *registry.Replay) (records []*registry.Record) {
+	for _, accepted := range history.Operations() {
+		if accepted.Operation.Record != nil {
+			records = append(records, accepted.Operation.Record)
+		}
+	}
+	return records
+}
+
+func hasOtherIdentity(records []*registry.Record, now *registry.Record) bool {
+	return slices.ContainsFunc(records, func(was *registry.Record) bool { return !sameLegalIdentity(was, now) })
+}
+
+func sameLegalIdentity(a, b *registry.Record) bool {
+	return a.Name == b.Name && a.LEI == b.LEI && a.Jurisdiction == b.Jurisdiction
+}
+
+// CheckName refuses a deceptive name. Earlier cluster versions accepted such names.
+func CheckName(name string) error {
+	if err := names.Check(name); err != nil {
+		return fmt.Errorf("the name %q could deceive: %w; "+
+			"accredit the organisation once it has changed its name (dcann org update --name)", name, err)
+	}
+	return nil
+}
+
+// identityOf returns the details that make an organisation pending when they change.
+func identityOf(r *registry.Record) []Detail {
+	return []Detail{{Name: "name", Value: fmt.Sprintf("%q", r.Name)}, {Name: "LEI", Value: cmp.Or(r.LEI, "none")},
+		{Name: "jurisdiction", Value: string(r.Jurisdiction)}, {Name: "roles", Value: joinRoles(r.Roles)},
+		{Name: "domain", Value: cmp.Or(r.Domain, "none")}}
+}
+
+func joinRoles(roles []registry.Role) string {
+	var texts []string
+	for _, role := range slices.Sorted(slices.Values(roles)) {
+		texts = append(texts, string(role))
+	}
+	return strings.Join(texts, ", ")
+}

@@ -1,0 +1,328 @@
+package accreditation
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/decline"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/names"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Verdict is what the operator has decided about an application.
+type Verdict string
+
+// The verdicts.
+const (
+	Approved    Verdict = "approved"
+	Declined    Verdict = "declined"
+	PapersAsked Verdict = "papers-asked"
+)
+
+// Known reports whether v is one of the verdicts.
+func (v Verdict) Known() bool { return v == Approved || v == Declined || v == PapersAsked }
+
+// Decision is a verdict on an application as it was read.
+type Decision struct {
+	Verdict   Verdict       `json:"verdict"`
+	Operation string        `json:"operation"` // the organisation's head; a status names its hash, so it proves the details
+	Standing  wire.Standing `json:"standing"`
+	Epoch     uint64        `json:"epoch"`
+	Reason    string        `json:"reason,omitzero"` // goes into the status, for everybody to read
+	Note      string        `json:"note,omitzero"`   // stays with the operator
+	Warnings  []string      `json:"warnings,omitempty"`
+	Changes   []string      `json:"changes,omitempty"` // since its last accreditation, in words
+	Status    string        `json:"status,omitzero"`   // the signed statement, if the decision needs one
+
+	// HandedIn says that Operation is an update which the registry does not have yet. It is sent together with Status.
+	HandedIn bool `json:"handedIn,omitzero"`
+
+	// Public says that a decline is signed and sent. It is false for an organisation that was accredited before, and in the
+	// files and notes of releases before 0.17.0.
+	Public bool `json:"public,omitzero"`
+}
+
+// NeedsSignature reports whether the decision goes to the registry.
+func (d Decision) NeedsSignature() bool {
+	return d.Verdict == Approved || d.Verdict == Declined && d.Public
+}
+
+// EndsGrants reports whether the decision raises the organisation's epoch.
+func (d Decision) EndsGrants() bool {
+	return d.Verdict == Approved && d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch
+}
+
+// statement returns the status that carries out the decision on head. It never includes the note.
+func (d Decision) statement(head *registry.Operation, iat int64) registry.StatusContent {
+	s := registry.StatusContent{Sub: head.ID, Head: head.Name, Status: registry.OrgActive, Epoch: d.Epoch, Reason: d.Reason, Iat: iat}
+	if d.Verdict == Declined {
+		s.Status = registry.OrgSuspended
+		s.Epoch = 1
+		s.Reason = decline.Reason(head.Seq, "")
+	}
+	return s
+}
+
+// Decide returns a verdict on the application. An epoch of 0 keeps the organisation's. If MayBeSold is true, the caller of an
+// approval must have asked the operator whether the owner is the same.
+func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decision {
+	if epoch == 0 {
+		epoch = max(1, p.Standing.Epoch)
+	}
+	if v == Approved && p.MayBeSold() && epoch == p.Standing.Epoch {
+		warnings = append(warnings, "its owner was declared to be the same, so it keeps the permissions that people gave to it")
+	}
+	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings,
+		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Standing)}
+}
+
+// changes says what has changed since the last accreditation, for a signer who cannot ask the registry.
+func (p *Application) changes() (all []string) {
+	if past := p.Past(); past != "" && p.Standing.Epoch > 0 {
+		return []string{past}
+	}
+
+	for _, d := range p.Details() {
+		if d.Change != "" && d.Use != nil {
+			all = append(all, d.Change+" use "+d.Value)
+		} else if d.Change != "" {
+			all = append(all, d.Name+" "+d.Change)
+		}
+	}
+
+	if len(all) > maxChanges {
+		all = append(all[:maxChanges-1], fmt.Sprintf("and %d more changes of its uses", len(all)-maxChanges+1))
+	}
+	return all
+}
+
+// File takes decisions to the machine with the accreditation key, and back with their statuses.
+type File struct {
+	V         int             `json:"v"`
+	Type      string          `json:"type"`
+	Policy    registry.Policy `json:"policy"`
+	Decisions []Decision      `json:"decisions"`
+
+	heads []*registry.Operation // of Decisions
+}
+
+const fileType = "dcann-decisions"
+
+// The versions of a File. Only a file with a handed-in update has the second: earlier releases would sign it for the wrong time.
+const (
+	fileVersion     = 1
+	handedInVersion = 2
+)
+
+// Limits on the text that nothing proves, so that it cannot push what is signed off the screen.
+const (
+	maxWarnings = 20  // of a decision; the checks give fewer
+	maxChanges  = 20  // of a decision
+	maxShown    = 500 // characters of a warning, a change or a note
+)
+
+// IsFile reports whether text is a File, or a part of one.
+func IsFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+`"`)) }
+
+// NewFile returns a File for the registry with this policy. It refuses a decision that cannot be shown or signed.
+func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
+	f := &File{V: fileVersion, Type: fileType, Policy: policy, Decisions: decisions}
+	for i, d := range decisions {
+		head, err := registry.ParseOperation([]byte(d.Operation))
+		switch {
+		case err != nil:
+		case head.Record == nil || head.Record.Kind != registry.Organisation:
+			err = fmt.Errorf("%s is not an organisation", head.ID)
+		case !d.Verdict.Known():
+			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
+		case len(d.Warnings) > maxWarnings:
+			err = fmt.Errorf("the decision has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
+		case len(d.Changes) > maxChanges:
+			err = fmt.Errorf("the decision has %d changes: expected at most %d", len(d.Changes), maxChanges)
+		case d.HandedIn && len(decisions) > 1:
+			err = errors.New("a handed-in update has a time of its own: expected no other decision beside it")
+		case d.Public && (d.HandedIn || !IsApplicant(d.Standing)):
+			err = errors.New("only a first application can be declined in the registry")
+		case d.Verdict == Approved:
+			err = CheckName(head.Record.Name)
+		}
+		if err == nil {
+			err = names.CheckText(d.Reason)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("decision %d: %w", i+1, err)
+		}
+
+		f.heads = append(f.heads, head)
+		if d.HandedIn {
+			f.V = handedInVersion
+		}
+	}
+	return f, nil
+}
+
+// ParseFile reads what Bytes has returned. name is that of the file.
+func ParseFile(name string, text []byte) (*File, error) {
+	if err := formatversion.CheckJSON(name, text, handedInVersion); err != nil {
+		return nil, err
+	}
+	f := new(File)
+	err := wire.Decode(text, f)
+	if err == nil {
+		f, err = NewFile(f.Policy, f.Decisions)
+	}
+	if err != nil {
+		return nil, program.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
+	}
+	return f, nil
+}
+
+// Bytes returns the file as JSON.
+func (f *File) Bytes() []byte {
+	var b bytes.Buffer
+	_ = program.WriteJSON(&b, f) // a File always has a JSON form
+	return b.Bytes()
+}
+
+// Count returns the number of decisions with this verdict.
+func (f *File) Count(v Verdict) (n int) {
+	for _, d := range f.Decisions {
+		if d.Verdict == v {
+			n++
+		}
+	}
+	return n
+}
+
+// Describe says in words what Sign leaves out, and then what it signs. The details of an organisation come from the
+// operation that its status names. Notes, warnings and changes are only the word of whoever wrote the file.
+func (f *File) Describe() []string {
+	var left, signed []string
+	warned := 0
+	suspended := 0
+	for i, d := range f.Decisions {
+		head := f.heads[i]
+		var note []string
+		if d.Note != "" {
+			note = append(note, line("note", strconv.Quote(unproved(d.Note))))
+		}
+
+		if !d.NeedsSignature() {
+			left = append(left, fmt.Sprintf("not signed, %s: %q, %s", strings.ReplaceAll(string(d.Verdict), "-", " "),
+				unproved(head.Record.Name), head.ID))
+			left = append(left, note...)
+			continue
+		}
+
+		if d.Verdict == Declined {
+			suspended++
+			signed = append(signed, fmt.Sprintf("to be signed: %s is declined, and so publicly suspended", head.ID))
+			signed = append(signed, line("name", strconv.Quote(unproved(head.Record.Name))))
+			signed = append(signed, note...)
+			continue
+		}
+
+		verb := "becomes"
+		if d.Standing.Status == registry.OrgActive {
+			verb = "stays"
+		}
+		signed = append(signed, fmt.Sprintf("to be signed: %s %s active, with epoch %d", head.ID, verb, d.Epoch))
+		signed = append(signed, (&Application{Head: head}).lines()...)
+		if d.HandedIn {
+			signed = append(signed, "  "+describeHandedIn(head))
+		}
+		if d.Reason != "" {
+			signed = append(signed, line("public reason", strconv.Quote(d.Reason)))
+		}
+
+		if len(d.Changes) > 0 || verb == "stays" {
+			signed = append(signed, "  its old status and these changes come from dcann org desk or accredit, and are not signed:")
+		}
+		for _, change := range d.Changes {
+			signed = append(signed, line("  change", unproved(change)))
+		}
+
+		for j, warning := range d.warnings() {
+			signed = append(signed, "  WARNING: "+unproved(warning))
+			if j == 0 {
+				warned++
+			}
+		}
+		signed = append(signed, note...)
+	}
+
+	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
+		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
+	if suspended > 0 {
+		total += "; " + render.Counted(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
+	}
+	return slices.Concat(left, signed, []string{total})
+}
+
+// unproved shortens a text and removes its padding. A terminal would wrap a padded text into lines that look like ours.
+func unproved(text string) string {
+	text = strings.ReplaceAll(text, "\u2800", " ") // the empty Braille cell, which Unicode does not count as a space
+	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {
+		text = string([]rune(text)[:maxShown]) + "…"
+	}
+	if names.CheckText(text) != nil {
+		return strconv.QuoteToASCII(text)
+	}
+	return text
+}
+
+func (d Decision) warnings() []string {
+	all := slices.Clone(d.Warnings)
+	if decline.Is(d.Standing.Status, d.Standing.Reason) {
+		all = append(all, "it was declined before")
+	} else if d.Standing.Status == registry.OrgSuspended {
+		all = append(all, "this ends its suspension")
+	}
+	if d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch {
+		all = append(all, epochRises(d.Epoch))
+	} else if d.Epoch > 1 { // nothing proves Standing
+		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
+	}
+	return all
+}
+
+// Sign gives each approval and public decline its status, with this time of signing. That of a handed-in update gets the agreed
+// time instead.
+func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
+	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
+		return program.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
+			f.Policy.Accreditation)
+	}
+
+	iat := at.Unix()
+	if update := f.handedIn(); update != nil {
+		if err := checkAgreedTime(update, f.Policy, at); err != nil {
+			return err
+		}
+		iat = update.Iat
+	}
+
+	for i, d := range f.Decisions {
+		f.Decisions[i].Status = ""
+		if !d.NeedsSignature() {
+			continue
+		}
+		status, err := d.statement(f.heads[i], iat).Sign(key)
+		if err != nil {
+			return fmt.Errorf("decision %d: %w", i+1, err)
+		}
+		f.Decisions[i].Status = status.Compact()
+	}
+	return nil
+}

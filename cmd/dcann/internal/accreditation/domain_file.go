@@ -1,0 +1,80 @@
+package accreditation
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/names"
+)
+
+// maxContact is the length of the longest contact, in bytes.
+const maxContact = 254
+
+// domainFile is the content of the file at WellKnownOrganisation.
+type domainFile struct {
+	listed  map[registry.ID]bool
+	contact string
+	wrong   int // the first line that is neither an identifier nor a contact; 0 if there is none
+}
+
+// parseDomainFile takes an identifier only from a line of its own, apart from a comment. It refuses a web page:
+// strangers can write to many of those.
+func parseDomainFile(saved []byte) (domainFile, error) {
+	f := domainFile{listed: map[registry.ID]bool{}}
+	text, err := input.Text(saved, "the file")
+	if err != nil {
+		return f, err
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")) && !bytes.HasPrefix(bytes.TrimSpace(text), []byte("<did:")) {
+		return f, errors.New("the host has answered with a web page: " +
+			"expected a text file with the organisation's identifier on a line")
+	}
+
+	for i, line := range strings.Split(string(text), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		if strings.TrimSpace(line) == "" {
+			continue
+		}
+
+		field, value, _ := strings.Cut(line, ":")
+		value = strings.TrimPrefix(input.Trim(value), "mailto:")
+		if strings.EqualFold(input.Trim(field), "contact") && len(value) <= maxContact && names.CheckText(value) == nil {
+			f.contact = cmp.Or(f.contact, strings.Clone(value)) // a result must not keep the whole file in memory
+		} else if id, err := input.ID(line); err == nil {
+			f.listed[id] = true
+		} else {
+			f.wrong = cmp.Or(f.wrong, i+1)
+		}
+	}
+	return f, nil
+}
+
+// check returns the result for one organisation. unread is why the file could not be read, or nil.
+func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck {
+	c := DomainCheck{Result: NotConfirmed, Detail: url + " does not confirm it: "}
+	switch {
+	case unread != nil:
+		if errors.Is(unread, registry.Unavailable) {
+			c.Result = Unreachable
+		}
+		c.Detail += fmt.Sprintf("%.500s", unread)
+	case f.listed[id]:
+		c = DomainCheck{Result: Confirmed, Contact: f.contact}
+		if f.contact == "" && f.wrong > 0 {
+			c.ContactDetail = fmt.Sprintf(`line %d of %s could not be read: expected an identifier, or "contact:" and an address`, f.wrong, url)
+		}
+	default:
+		c.Detail += fmt.Sprintf("the file does not list %s: it has %s", id,
+			render.Counted(len(f.listed), "other identifier", "other identifiers"))
+		if f.wrong > 0 {
+			c.Detail += fmt.Sprintf(", and line %d is not one identifier alone", f.wrong)
+		}
+	}
+	return c
+}

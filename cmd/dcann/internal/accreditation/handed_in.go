@@ -1,0 +1,194 @@
+package accreditation
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// This file handles an update that an organisation has signed and handed in, in place of sending it. The operator approves it
+// before the registry has it, and sends both together. Both are signed for one agreed time: the update's iat.
+
+const (
+	// maxUpdateFile is far more bytes than the file of one signed update has, in any encoding and layout.
+	maxUpdateFile = 1 << 20
+
+	// maxNotice is how far ahead the agreed time may be. A signed approval cannot be withdrawn, so it must not lie around for long.
+	maxNotice = 30 * 24 * time.Hour
+)
+
+// ReadUpdate reads the file of a handed-in update. found is false if path names no such file, but perhaps a list.
+func ReadUpdate(path string) (update *registry.Operation, found bool, _ error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
+		return nil, false, nil
+	}
+	text, err := program.ReadText(path, maxUpdateFile)
+	text = bytes.TrimSpace(text)
+	isJWS := bytes.HasPrefix(text, []byte("eyJ")) // the base64url of {"
+	isJSON := bytes.HasPrefix(text, []byte("{")) && !IsFile(text)
+	if err != nil || !isJWS && !isJSON {
+		return nil, false, nil
+	}
+
+	update, err = program.ParseSigned(path, text)
+	if err != nil {
+		return nil, true, err
+	}
+	if update.Act != registry.Update || update.Record.Kind != registry.Organisation {
+		return nil, true, program.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
+	}
+	return update, true, nil
+}
+
+// FetchHandedIn is FetchApplication for the record as a handed-in update would leave it. It verifies the update's signature, and
+// refuses an update that the registry would not take at the agreed time.
+func FetchHandedIn(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
+	asked, history, err := fetchApplication(ctx, c, update.ID)
+	if err != nil {
+		return nil, err
+	}
+	if asked.Head.Name == update.Name { // it was sent already, so only the status is missing
+		return asked, nil
+	}
+	if asked.Head.Name != update.Prev {
+		return nil, registry.Errorf(registry.Conflict, "the record of %s has changed since this update was prepared: "+
+			"ask the organisation to prepare and sign it again", update.ID)
+	}
+
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkAgreedTime(update, about.Policy, registryTime(c)); err != nil {
+		return nil, err
+	}
+	if err := history.Check(update, max(registry.MillisOf(agreedTime(update)), history.Lineage().Updated)); err != nil {
+		return nil, fmt.Errorf("the registry would refuse the update: %w", err)
+	}
+
+	asked.Head = update
+	asked.handedIn = true
+	return asked, nil
+}
+
+func agreedTime(update *registry.Operation) time.Time { return time.Unix(update.Iat, 0).UTC() }
+
+// lastChance returns the latest time at which a registry with this policy takes the update.
+func lastChance(update *registry.Operation, policy registry.Policy) time.Time {
+	return time.Unix(update.Iat+policy.MaxClockSkew, 0).UTC()
+}
+
+func describeHandedIn(update *registry.Operation) string {
+	return "these details are those of a handed-in update, which takes effect together with the approval, at " +
+		agreedTime(update).Format(time.RFC3339)
+}
+
+// checkAgreedTime returns an error if it is too late or too early to approve an update.
+func checkAgreedTime(update *registry.Operation, policy registry.Policy, now time.Time) error {
+	if until := lastChance(update, policy); now.After(until) {
+		return fmt.Errorf("it is too late, so nothing is changed: the update had to be sent by %s. "+
+			"Ask the organisation to sign it again, with a later --send-at", until.Format(time.RFC3339))
+	}
+	if at := agreedTime(update); at.Sub(now) > maxNotice {
+		return fmt.Errorf("the update is signed for %s, which is more than %d days ahead: approve it nearer to that time",
+			at.Format(time.RFC3339), maxNotice/(24*time.Hour))
+	}
+	return nil
+}
+
+// registryTime returns the registry's clock as its last answer has stated it, or else this machine's.
+func registryTime(c *client.Client) time.Time {
+	if now, known := c.Now(); known {
+		return now
+	}
+	return time.Now()
+}
+
+// handedIn returns the update of a file that approves a handed-in update, and otherwise nil.
+func (f *File) handedIn() *registry.Operation {
+	if len(f.Decisions) != 1 || !f.Decisions[0].HandedIn || f.Decisions[0].Verdict != Approved {
+		return nil
+	}
+	return f.heads[0]
+}
+
+// AgreedTime returns when the file's handed-in update is to be sent, and until when it can be. ok is false if it has none.
+func (f *File) AgreedTime() (at, until time.Time, ok bool) {
+	update := f.handedIn()
+	if update == nil {
+		return at, until, false
+	}
+	return agreedTime(update), lastChance(update, f.Policy), true
+}
+
+// awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
+//
+// The registry would take the approval some minutes earlier. But a status that is dated ahead blocks a suspension until then.
+func (f *File) awaitAgreedTime(ctx context.Context, s *program.Session, c *client.Client, status *registry.StatusStatement) error {
+	update := f.handedIn()
+	if done, err := f.Decisions[0].check(ctx, c, update, status); done || err != nil {
+		return err
+	}
+
+	at := agreedTime(update)
+	if walletdir.Retires(update.Content) { // the registry refuses it a moment too early, and states its clock in whole seconds
+		at = at.Add(2 * time.Second)
+	}
+	if !registryTime(c).Before(at) {
+		return nil
+	}
+
+	if err := checkRegistryTakes(ctx, c, status); err != nil {
+		return err
+	}
+	s.Say("waiting until %s, the time for which the update is signed. Ctrl-C stops this", agreedTime(update).Format(time.RFC3339))
+
+	for registryTime(c).Before(at) {
+		if err := sleepUntil(ctx, c, at); err != nil {
+			return err
+		}
+
+		// The clocks may have drifted apart during the wait. An answer states the registry's anew.
+		if _, err := c.Record(ctx, update.ID); err != nil {
+			return fmt.Errorf("cannot read the registry at the agreed time, so nothing was sent: %w", err)
+		}
+	}
+	return nil
+}
+
+// checkRegistryTakes returns an error if the registry does not know the signer of an approval, or has no route for approvals.
+func checkRegistryTakes(ctx context.Context, c *client.Client, status *registry.StatusStatement) error {
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(about.Policy.Accreditation, status.Signer) {
+		return registry.Errorf(registry.Forbidden, "the approval is signed by %s, which is not an accreditation key of the policy "+
+			"in force, so nothing is sent: run dcann org accredit again, and sign with one of %v", status.Signer, about.Policy.Accreditation)
+	}
+	return nil
+}
+
+// sleepUntil waits until the registry's clock, as last stated, has reached the agreed time.
+func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
+	for {
+		left := at.Sub(registryTime(c))
+		if left <= 0 {
+			return nil
+		}
+
+		if !timeutil.Sleep(ctx, min(left, time.Minute)) { // a timer stands still while the machine is suspended
+			return errors.New("interrupted before the agreed time: nothing was sent")
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package accreditation
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/decline"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// What waits for the operator.
+const (
+	WaitsNew     = "new"     // it has never had a status, or has changed its record after a decline
+	WaitsChanged = "changed" // its name, LEI, jurisdiction, roles or domain have changed
+	WaitsUses    = "uses"    // it is active, and has added or changed a use
+)
+
+// Entry is an organisation as the registry lists it, with the results of checks. Nothing proves it.
+type Entry struct {
+	ID       registry.ID   `json:"id"`
+	Head     registry.OpID `json:"head"`
+	Standing wire.Standing `json:"standing"`
+	Waits    string        `json:"waits,omitzero"`
+
+	// Since is when its status last changed. For WaitsUses, and after a decline, it is when its record last changed.
+	Since wire.Time `json:"since"`
+
+	Name         string           `json:"name"`
+	LEI          string           `json:"lei,omitzero"`
+	Jurisdiction registry.Country `json:"jurisdiction"`
+	Roles        []registry.Role  `json:"roles"`
+	Domain       string           `json:"domain,omitzero"`
+	Uses         []string         `json:"uses"`              // that are not accredited, as --use takes them
+	Special      []string         `json:"specialCategories"` // the classes in Uses that fall under Article 9 of the GDPR
+	Accredited   []string         `json:"-"`                 // the uses that are not in Uses
+
+	Check DomainCheck `json:"domainCheck"`
+	Alike []Alike     `json:"lookAlikes"`
+}
+
+func newEntry(shown wire.Record, r *registry.Record) *Entry {
+	e := &Entry{ID: shown.ID, Head: shown.Head, Standing: *shown.Organisation, Since: shown.Organisation.Since, Name: r.Name,
+		LEI: r.LEI, Jurisdiction: r.Jurisdiction, Roles: r.Roles, Domain: r.Domain, Check: DomainCheck{Result: Unchecked}}
+	if e.Domain == "" {
+		e.Check.Result = NoDomain
+	}
+
+	for _, use := range r.Uses {
+		if slices.ContainsFunc(shown.AccreditedUses, use.Equal) {
+			e.Accredited = append(e.Accredited, render.FormatUse(use))
+			continue
+		}
+		e.Uses = append(e.Uses, render.FormatUse(use))
+		for _, class := range use.Class {
+			if term, _ := dpv.PersonalData(class); term.Special && !slices.Contains(e.Special, input.Name(class)) {
+				e.Special = append(e.Special, input.Name(class))
+			}
+		}
+	}
+
+	switch status := e.Standing.Status; {
+	case status == registry.OrgPending && e.Standing.Epoch == 0:
+		e.Waits = WaitsNew
+	case decline.Reapplied(status, e.Standing.Reason, shown.Seq):
+		e.Waits = WaitsNew
+		e.Since = shown.Updated
+	case status == registry.OrgPending:
+		e.Waits = WaitsChanged
+	case status == registry.OrgActive && len(e.Uses) > 0:
+		e.Waits = WaitsUses
+		e.Since = shown.Updated
+	}
+	return e
+}
+
+// IsApplicant reports whether an organisation has had no status other than a decline. Only an applicant can be declined: a
+// suspension would cut off the customers of any other organisation.
+func IsApplicant(s wire.Standing) bool { return s.Epoch == 0 || decline.Is(s.Status, s.Reason) }
+
+// Warnings returns what the operator must look into before an approval.
+func (e *Entry) Warnings() (all []string) {
+	if e.Check.Result == NoDomain {
+		all = append(all, "it has no domain, so nothing shows whose identifier this is")
+	} else if e.Check.Result != Confirmed {
+		all = append(all, cmp.Or(e.Check.Detail, "its domain is not checked yet"))
+	}
+	for _, other := range e.Alike {
+		all = append(all, other.String())
+	}
+	if len(e.Special) > 0 {
+		all = append(all, "it asks for special categories of data: "+strings.Join(e.Special, ", "))
+	}
+	return all
+}
+
+// List returns all organisations of a registry, in the order of Since. It checks nothing. progress can be nil; it gets
+// the number of organisations so far after each page.
+func List(ctx context.Context, c *client.Client, progress func(count int)) (all []*Entry, _ error) {
+	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
+		if err != nil {
+			return nil, err
+		}
+
+		for _, shown := range page.Organisations {
+			e, err := listedEntry(shown)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, e)
+		}
+
+		if progress != nil {
+			progress(len(all))
+		}
+	}
+
+	slices.SortFunc(all, OldestFirst)
+	return all, nil
+}
+
+// Reread returns the entries of some organisations as List would now. It leaves out those that are closed or unknown.
+func Reread(ctx context.Context, c *client.Client, ids []registry.ID) (all []*Entry, _ error) {
+	err := c.Resolve(ctx, ids, func(line wire.ResolveLine) error {
+		if line.Record == nil || line.Record.Status != registry.Active {
+			return nil
+		}
+		e, err := listedEntry(*line.Record)
+		if err == nil {
+			all = append(all, e)
+		}
+		return err
+	})
+	return all, err
+}
+
+func listedEntry(shown wire.Record) (*Entry, error) {
+	var r struct { // without the keys, which take longest to decode
+		Name         string             `json:"name"`
+		LEI          string             `json:"lei"`
+		Jurisdiction registry.Country   `json:"jurisdiction"`
+		Roles        []registry.Role    `json:"roles"`
+		Domain       string             `json:"domain"`
+		Uses         []registry.Purpose `json:"uses"`
+	}
+	if err := wire.Decode(shown.Record, &r); err != nil || shown.Organisation == nil {
+		return nil, registry.Errorf(registry.Unverifiable, "the registry lists %s as an organisation, "+
+			"but sent no organisation record for it", shown.ID)
+	}
+	return newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
+		Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}), nil
+}
+
+// OldestFirst is the order of List.
+func OldestFirst(a, b *Entry) int {
+	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
+}
+
+// Queue returns the entries that wait, oldest first, each with its look-alikes. all is the result of List.
+func (x Index) Queue(all []*Entry) (waiting []*Entry) {
+	for _, e := range all {
+		if e.Waits != "" {
+			e.Alike = x.Alike(e)
+			waiting = append(waiting, e)
+		}
+	}
+	return waiting
+}
+
+// The columns of the CSV file that dcann org accredit looks at beside the identifier.
+const (
+	HeadColumn     = "head"     // the operation that the reader has seen
+	DecisionColumn = "decision" // a Verdict, or empty; only the desk adds it
+)
+
+// WriteCSV writes entries for a spreadsheet. more returns the cells of the added columns, and can be nil.
+func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) []string) error {
+	if _, err := io.WriteString(w, table.Mark); err != nil {
+		return err
+	}
+
+	out := table.NewWriter(w, "", []string{"since", "waits", "id", "name", "lei", "jurisdiction", "roles", "domain", "domain_check",
+		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, added)
+	out.Escape = func(cell string) string { return program.Visible(strings.ReplaceAll(cell, "\n", " ")) }
+	if err := out.WriteHeader(); err != nil {
+		return err
+	}
+
+	for _, e := range entries {
+		var alike, cells []string
+		for _, other := range e.Alike {
+			alike = append(alike, other.String())
+		}
+		if more != nil {
+			cells = more(e)
+		}
+
+		if err := out.Write([]string{e.Since.String(), e.Waits, string(e.ID), e.Name, e.LEI, string(e.Jurisdiction), joinRoles(e.Roles),
+			e.Domain, e.Check.Result, e.Check.Detail, e.Check.Contact, strings.Join(alike, "; "), strings.Join(e.Special, " "),
+			strings.Join(e.Uses, " "), string(e.Head)}, cells); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}

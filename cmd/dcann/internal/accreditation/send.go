@@ -1,0 +1,179 @@
+package accreditation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// The values of Outcome.Result. A decline that is in force has the result Declined.
+const (
+	Accredited = "accredited"
+	Already    = "already-accredited"
+	Prepared   = "prepared" // it is in a file for dcann sign
+	Refused    = "refused"
+	Unanswered = "unanswered" // sending it again finds out
+)
+
+// Outcome is what has become of a decision.
+type Outcome struct {
+	ID     registry.ID `json:"id"`
+	Name   string      `json:"name"`
+	Result string      `json:"result"`
+	Detail string      `json:"detail,omitzero"`
+}
+
+// Fail notes why a decision has not taken effect.
+func (o *Outcome) Fail(err error) {
+	o.Result = Refused
+	o.Detail = err.Error()
+	if program.ExitCode(err) == program.ExitUnavailable || errors.Is(err, context.Canceled) {
+		o.Result = Unanswered
+	}
+}
+
+// sentAtOnce is how many statuses are on their way at a time, so that they share a registry's writes to disk.
+const sentAtOnce = 8
+
+// Send sends the statuses of a signed file. For a handed-in update it first waits until the agreed time. It is safe to repeat.
+// explain can add advice to the refusal of a status that carries the time iat. c must read linearizably.
+func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
+	explain func(iat int64, refusal error) error) ([]Outcome, error) {
+	statuses := make([]*registry.StatusStatement, len(f.Decisions))
+	for i, d := range f.Decisions {
+		if !d.NeedsSignature() {
+			continue
+		}
+		status, err := registry.ParseStatus([]byte(d.Status))
+		signed := err == nil && status.Sub == f.heads[i].ID && status.Head == f.heads[i].Name
+		if !signed || status.Status != d.statement(f.heads[i], status.Iat).Status {
+			return nil, program.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
+		}
+		statuses[i] = status
+	}
+
+	if f.handedIn() != nil {
+		if err := f.awaitAgreedTime(ctx, s, c, statuses[0]); err != nil {
+			return nil, err
+		}
+	}
+
+	outcomes := make([]Outcome, len(statuses))
+	work, ctx := errgroup.WithContext(ctx)
+	work.SetLimit(sentAtOnce)
+	for i, status := range statuses {
+		if status == nil {
+			continue
+		}
+		work.Go(func() (err error) {
+			o := &outcomes[i]
+			o.ID = status.Sub
+			o.Name = f.heads[i].Record.Name
+			o.Result, err = f.send(ctx, c, i, status)
+			if err != nil {
+				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
+			} else if f.Decisions[i].Verdict == Declined {
+				o.Result = string(Declined)
+			}
+			if o.Result == Unanswered {
+				return err // each of the others would wait for the registry as long
+			}
+			return nil
+		})
+	}
+	_ = work.Wait() // the outcomes have the error
+
+	return slices.DeleteFunc(outcomes, func(o Outcome) bool { return o.ID == "" }), nil
+}
+
+// send sends the status of decision i, together with its update if that was handed in.
+func (f *File) send(ctx context.Context, c *client.Client, i int, status *registry.StatusStatement) (result string, _ error) {
+	d := f.Decisions[i]
+	done, err := d.check(ctx, c, f.heads[i], status)
+	if done || err != nil {
+		return Already, err
+	}
+
+	var sent client.Result
+	if d.HandedIn {
+		if err := checkAgreedTime(f.heads[i], f.Policy, registryTime(c)); err != nil {
+			return "", err
+		}
+		sent, err = c.SubmitApproval(ctx, wire.Approval{Operation: d.Operation, Status: d.Status})
+	} else {
+		sent, err = c.Submit(ctx, []byte(d.Status))
+	}
+
+	if sent.Known && sent.Tries == 1 {
+		return Already, err
+	}
+	return Accredited, err
+}
+
+// check returns an error if the organisation has changed since it was read. done is true if the status is in force already. head
+// is the operation that the status names.
+//
+// The registry's own rule is weaker: it takes a status for an earlier operation with the same identity, and one that ends a
+// suspension which the reader never saw.
+func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Operation,
+	status *registry.StatusStatement) (done bool, _ error) {
+	now, err := c.Record(ctx, status.Sub)
+	if err != nil {
+		return false, err
+	}
+
+	standing := now.Organisation
+	isHead := now.Head == head.Name
+	isNext := d.HandedIn && now.Head == head.Prev
+	if standing == nil || !isHead && !isNext {
+		return false, errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
+	}
+
+	sameStatus := standing.Status == status.Status && standing.Epoch == status.Epoch && standing.Reason == status.Reason
+	usesSettled := d.Verdict == Declined || len(now.AccreditedUses) == len(render.Shown(now).Uses)
+	if isHead && sameStatus && usesSettled {
+		return true, nil
+	}
+
+	// Somebody has sent the handed-in update alone, and so caused the outage that the status ends.
+	sentAlone := d.HandedIn && isHead && standing.Status == registry.OrgPending && standing.Epoch == d.Standing.Epoch
+	if *standing != d.Standing && !sentAlone {
+		return false, fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
+			standing.Status)
+	}
+	return false, nil
+}
+
+// ShowOutcomes prints outcomes. It returns an error if one is refused or unanswered.
+func ShowOutcomes(s *program.Session, outcomes []Outcome) error {
+	counts := map[string]int{}
+	for _, o := range outcomes {
+		counts[o.Result]++
+	}
+
+	err := render.ShowTable(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o Outcome) []string {
+		return []string{o.Result, o.Name, string(o.ID), o.Detail}
+	})
+	switch {
+	case err != nil:
+		return err
+	case counts[Unanswered] > 0:
+		return registry.Errorf(registry.Unavailable, "%d of %d decisions got no answer: "+
+			"type the same command again (repeating it is safe)",
+			counts[Unanswered], len(outcomes))
+	case counts[Refused] > 0:
+		return fmt.Errorf("%d of %d decisions were refused: the printed list gives the reason for each",
+			counts[Refused], len(outcomes))
+	}
+	return nil
+}

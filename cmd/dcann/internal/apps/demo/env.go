@@ -1,0 +1,138 @@
+package demo
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/durable"
+)
+
+// envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
+const (
+	envFile = "env"
+	envHead = "# Settings for a shell beside dcann demo.\n"
+)
+
+// The file env.json has the same settings for programs. It begins with jsonHead.
+const (
+	jsonSuffix = ".json"
+	jsonHead   = "{\n  \"generator\": \"dcann demo\","
+)
+
+// envGuard makes a shell refuse the settings when the process of the demo is gone.
+const envGuard = `if ! kill -0 %d 2>/dev/null; then
+  echo "the dcann demo that wrote these settings has ended: start it again" >&2
+  return 1
+fi
+`
+
+var envVariables = [][2]string{
+	{"export DCANN_REGISTRY", "$registry"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
+	{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
+	{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
+	{"resolver", "$resolver"}, {"alice", "$alice"}, {"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
+	{"export APP_URL", "$app"}, {"export CONNECTOR_ISSUER", "$issuer"}, {"export CONNECTOR_API", "$api"},
+	{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
+	{"export RESOLVER", "$resolver"}, {"shop_key", "$dir/shop-sign.pem"}, {"grant", "$grant"}, {"expired_grant", "$expired_grant"},
+	{"customer", "$customer"}, {"customer_wallet", "$dir/customer"}, {"customer_sheet", "$dir/customer-sheet.txt"},
+	{"shop_p256_key", "$dir/shop-p256.pem"}, {"export WALLET_URL", "$wallet_url"},
+	{"grant_provider", "$grant_provider"}, {"grant_name", "$grant_name"}, {"grant_nonce", "$grant_nonce"},
+	{"vault_pid", "$vault_pid"}, {"vault2_pid", "$vault2_pid"},
+	{"nodes", "$xz"}, // DCANN_REGISTRY stays a single URL, because programs append paths to it
+}
+
+// writeEnv writes the reader's settings: as JSON beside file, and then for a shell.
+func writeEnv(sh *shell, file string) error {
+	if err := writeEnvJSON(sh, file+jsonSuffix); err != nil {
+		return err
+	}
+
+	var text strings.Builder
+	text.WriteString(envHead)
+	fmt.Fprintf(&text, envGuard, os.Getpid())
+	for _, v := range envVariables {
+		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(sh.expand(v[1])))
+	}
+	text.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
+	return publishSettings(sh, file, []byte(text.String()))
+}
+
+func writeEnvJSON(sh *shell, file string) error {
+	settings := struct {
+		Generator string            `json:"generator"`
+		PID       int               `json:"pid,string"`
+		Variables map[string]string `json:",embed"`
+	}{"dcann demo", os.Getpid(), map[string]string{}}
+	for _, v := range envVariables {
+		settings.Variables[strings.TrimPrefix(v[0], "export ")] = sh.expand(v[1])
+	}
+
+	text, err := json.Marshal(settings, json.Deterministic(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return err
+	}
+	return publishSettings(sh, file, append(text, '\n'))
+}
+
+// publishSettings creates a file of settings.
+//
+// Scripts wait until the file exists, and a killed demo cannot remove it. So on Linux it is a link through this process's
+// directory in /proc, which goes with the process. Elsewhere only the process ID in the file protects the reader.
+func publishSettings(sh *shell, file string, text []byte) error {
+	stored := sh.path(filepath.Base(file))
+	if err := durable.Create(stored, text, 0o600); err != nil {
+		return err
+	}
+	if err := linkWhileRunning(stored, file); err != nil {
+		return durable.Create(file, text, 0o600)
+	}
+	return nil
+}
+
+// linkWhileRunning makes a link to an absolute path, which dangles once this process has ended.
+func linkWhileRunning(path, link string) error {
+	target := fmt.Sprintf("/proc/%d/root%s", os.Getpid(), path)
+	if _, err := os.Stat(target); err != nil {
+		return err
+	}
+	return os.Symlink(target, link)
+}
+
+// envTarget matches where the link of publishSettings leads.
+var envTarget = regexp.MustCompile(`^/proc/\d+/root/.*/env(\.json)?$`)
+
+// removeOldEnv removes the settings that a killed demo has left. It refuses any other file of those names.
+func removeOldEnv(file string) error {
+	if err := removeOldSettings(file, envHead); err != nil {
+		return err
+	}
+	return removeOldSettings(file+jsonSuffix, jsonHead)
+}
+
+func removeOldSettings(file, head string) error {
+	if target, err := os.Readlink(file); err == nil && envTarget.MatchString(target) {
+		return os.Remove(file)
+	}
+
+	old, err := program.ReadAtMost(file, maxAnswer)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil || !strings.HasPrefix(string(old), head) {
+		return program.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
+			"or one from an earlier dcann demo", file)
+	}
+	return os.Remove(file)
+}
+
+// quoted returns text as one word for a shell.
+func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -1,0 +1,64 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/shop"
+)
+
+// useScenes end the long story with an offer, an identity link (links.go) and a comparison (compare.go).
+type useScenes struct {
+	sh      *shell
+	browser *browser
+	servers *servers
+	joined  func() error // waits for the made-up members of the coalition
+}
+
+// aliceAcceptsOffer waits for the offer, because the wallet's host collects it in its own time.
+func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
+	if err := s.servers.startSites(ctx, "wallet"); err != nil {
+		return err
+	}
+
+	s.sh.print("$ dcann wish add coffee --until March")
+	if err := s.sh.runAll(ctx, "wish add coffee --until March --wallet $dir/alice"); err != nil {
+		return err
+	}
+
+	const asVisitor = " --wallet-url $host" + asAlice
+	s.sh.vars["host"] = s.servers.walletURL()
+	s.sh.vars["offer"] = shop.OfferID + "@" + strings.TrimPrefix(s.sh.vars["site"], "http://")
+	s.sh.print("$ dcann offer find")
+	var found string
+	for end := time.Now().Add(patience); !strings.Contains(found, s.sh.vars["offer"]); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(end) {
+			return fmt.Errorf("the demo expected the offer %s, got %q", s.sh.vars["offer"], found)
+		}
+		if found, err = s.sh.run(ctx, "offer find"+asVisitor); err != nil {
+			return err
+		}
+	}
+
+	s.sh.print(found + "\n$ back=$(dcann offer accept --yes $offer)")
+	if s.sh.vars["back"], err = s.sh.run(ctx, "offer accept --yes $offer"+asVisitor); err != nil {
+		return err
+	}
+	if err := s.browser.visit(ctx, s.browser.await, "$back", http.StatusOK, "for each access"); err != nil {
+		return err
+	}
+
+	s.sh.print("$ dcann owed | tail -1")
+	statement, err := s.sh.run(ctx, "owed"+asAlice)
+	if err != nil {
+		return err
+	}
+	s.sh.print(statement[strings.LastIndex(statement, "\n")+1:])
+	if want := shop.Name + " owes you 0.50 EUR"; !strings.HasSuffix(statement, want) {
+		return fmt.Errorf("expected %q", want)
+	}
+	return nil
+}

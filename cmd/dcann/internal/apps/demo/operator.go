@@ -1,0 +1,68 @@
+package demo
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// withoutSocket is a flag of dcann cluster init. By default, the operator's address is a socket in the node's data, but
+// the demo's directory may be too deep for the path of a socket. setOperatorAddresses then gives each node a port.
+const withoutSocket = "--set=admin=off"
+
+var adminSetting = regexp.MustCompile(`(?m)^admin: .*$`)
+
+// setOperatorAddresses writes one address into the settings of each of the nodes n1, n2, … in a cluster's directory.
+func setOperatorAddresses(dir string, addresses []string) error {
+	for i, address := range addresses {
+		file := filepath.Join(dir, fmt.Sprintf("n%d", i+1), nodeFile)
+		settings, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+
+		settings = adminSetting.ReplaceAllLiteral(settings, []byte("admin: "+address))
+		if err := os.WriteFile(file, settings, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// confirmClock does the operator's job after the laptop has slept, until ctx ends. Where the uptime leaves out a sleep, as on
+// macOS or in a virtual machine, the node sees its clock jump. It then writes nothing until the clock is confirmed.
+func (c *fleet) confirmClock(ctx context.Context, n *process) {
+	for timeutil.Sleep(ctx, time.Second) {
+		if n.suspectsClock(ctx) {
+			_ = c.dcann(ctx, io.Discard, "cluster", "confirm-clock", "--config", n.config) // the next round tries again
+		}
+	}
+}
+
+// suspectsClock reports whether the node names its clock as a reason why it is not ready.
+func (n *process) suspectsClock(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.url+wire.PathReady, nil)
+	if err != nil {
+		return false
+	}
+
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return false
+	}
+	defer answer.Body.Close()
+
+	reason, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
+	return err == nil && answer.StatusCode != http.StatusOK && bytes.Contains(reason, []byte("clock"))
+}

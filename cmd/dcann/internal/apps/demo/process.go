@@ -1,0 +1,172 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// minFree is the value of --min-free for the nodes of the demonstration.
+const minFree = "32MiB"
+
+// process is a node of the demonstration. It runs dcann serve in a process of its own, from this same
+// binary. Without config, args are its whole command: the resolver, or a gate.
+type process struct {
+	name   string
+	config string // its node.yaml
+	http   string // address to listen on; empty: the one in config
+	ready  string // file
+	log    string // file
+	env    []string
+	args   []string // further ones
+
+	url, admin string // set once it answers
+	cmd        *exec.Cmd
+	ended      chan struct{} // closed when the process has ended
+}
+
+// command returns the arguments of dcann.
+func (n *process) command() (args []string) {
+	if n.config != "" {
+		args = []string{"serve", "--config", n.config, "--ready-file", n.ready, "--min-free", minFree}
+	}
+	if n.http != "" {
+		args = append(args, "--http", n.http)
+	}
+	return append(args, n.args...)
+}
+
+// start starts the process. On Linux the process ends when this one ends, even if this one is killed.
+func (n *process) start() error {
+	executable, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	log, err := os.OpenFile(n.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+
+	cmd := exec.Command(executable, n.command()...)
+	cmd.Args[0] = "dcann" // whatever the name of this binary
+	cmd.Env = n.env
+	cmd.Stderr = log
+	endWithParent(cmd)
+
+	started := make(chan error)
+	ended := make(chan struct{})
+	go func() {
+		// The kernel ends the child when the thread that started it ends. So that thread must live as long as
+		// the child.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		err := cmd.Start()
+		started <- err
+		if err == nil {
+			_ = cmd.Wait()
+			close(ended)
+		}
+	}()
+	if err := <-started; err != nil {
+		return err
+	}
+	n.cmd = cmd
+	n.ended = ended
+	return nil
+}
+
+// wait waits until the node answers.
+func (n *process) wait(ctx context.Context) error {
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-n.ended:
+			return n.why()
+		}
+
+		text, err := os.ReadFile(n.ready)
+		if errors.Is(err, os.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+
+		var r program.Readiness
+		if err := wire.Decode(text, &r); err != nil {
+			return err
+		}
+		n.url = r.HTTP
+		n.admin = r.Admin
+		n.http = strings.TrimPrefix(r.HTTP, "http://") // a restart uses the same address
+		return nil
+	}
+}
+
+// why returns the last line that an ended process logged, as an error whose kind fits the exit code.
+func (n *process) why() error {
+	text, err := os.ReadFile(n.log)
+	if err != nil {
+		return err
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	err = fmt.Errorf("%s ended: %s", n.name, strings.TrimPrefix(lines[len(lines)-1], "dcann: "))
+	if n.config != "" {
+		err = fmt.Errorf("node %w", err)
+	}
+
+	switch n.cmd.ProcessState.ExitCode() {
+	case program.ExitUsage:
+		return program.Usage(err)
+	case program.ExitUnavailable:
+		return registry.Errorf(registry.Unavailable, "%v", err)
+	}
+	return err
+}
+
+// signal sends a signal and waits until the process ends. After patience it kills the process.
+func (n *process) signal(s os.Signal, patience time.Duration) {
+	if n.cmd == nil {
+		return
+	}
+	_ = n.cmd.Process.Signal(s)
+	select {
+	case <-n.ended:
+	case <-time.After(patience):
+		_ = n.cmd.Process.Kill()
+		<-n.ended
+	}
+}
+
+// kill kills the process at once, without a clean shutdown.
+func (n *process) kill() error {
+	n.signal(syscall.SIGKILL, time.Minute)
+	return os.Remove(n.ready) // a killed node cannot remove it
+}
+
+func (n *process) running() bool {
+	if n.cmd == nil {
+		return false
+	}
+	select {
+	case <-n.ended:
+		return false
+	default:
+		return true
+	}
+}

@@ -1,0 +1,60 @@
+package demo
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/apps/shop"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+const (
+	shownFiles = 10  // of a visit
+	shownBytes = 200 // of a file
+)
+
+const importHint = "Or import the sample orders: in your wallet, open My data, choose Import your data, and select " +
+	exportFile + ". The demo printed its path in your terminal. Then reload this page."
+
+// showPage gives a browser the example shop's own page, and curl the same in plain text.
+func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
+	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+		p.Hint = importHint
+		shop.ShowHTML(w, r, p)
+		return
+	}
+
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(p.Status())
+
+	switch {
+	case p.Status() == http.StatusServiceUnavailable:
+		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, program.Visible(p.Err.Error()))
+	case p.Err != nil && p.Step == shop.SharingNumber:
+		fmt.Fprintf(w, "%s has no number: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), program.Visible(p.Err.Error()))
+		return
+	case p.Err != nil:
+		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), program.Visible(p.Err.Error()))
+	case p.Number != "":
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s",
+			shop.Name, p.Attestor, p.Number)))
+	case p.Accepted != nil:
+		fmt.Fprintf(w, "%s has taken the grant, and pays %s\n", shop.Name, p.Accepted.Consideration)
+	case p.Vault == "":
+		fmt.Fprintf(w, "%s\n/ask   gives you a link for dcann grant approve\n/read  reads what you have granted\n"+
+			"/ask-records  is as /ask, for one year of your purchases\n", shop.Name)
+	case len(p.Purchases) > 0 || p.Since != "":
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s", shop.Name, p.Summary(), p.Vault)))
+	case len(p.Files) == 0:
+		fmt.Fprintf(w, "%s may read, and finds no file\n", shop.Name)
+	}
+
+	for _, f := range p.Files[:min(len(p.Files), shownFiles)] {
+		text := bytes.TrimSpace(f.Text[:min(len(f.Text), shownBytes)])
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s: %s", shop.Name, f.Name, p.Vault, text)))
+	}
+}

@@ -1,0 +1,81 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// The exit codes. Scripts depend on them.
+const (
+	ExitOK          = 0
+	ExitRefused     = 1 // a rule refused the request, or something is broken: the message says which
+	ExitUsage       = 2 // the command line or the configuration is wrong; nothing was done
+	ExitUnavailable = 3 // a registry or a vault cannot be reached or cannot answer now; it is safe to try again
+)
+
+// UsageError is a mistake on the command line or in the configuration.
+type UsageError = errtag.UsageError
+
+// Usage makes err a usage error, unless it is the outage of a key's signer.
+func Usage(err error) error {
+	if errors.Is(err, jws.ErrExternalSigner) {
+		return err
+	}
+	return UsageError{Err: err}
+}
+
+// Usagef returns a usage error with this text.
+func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }
+
+// OnlyReads is the annotation of a command that submits nothing to a registry. Its errors go through LookupError.
+const OnlyReads = "reads"
+
+// limitedLookup is the error of a lookup that a rate limit has refused.
+type limitedLookup struct{ cause error }
+
+func (e limitedLookup) Error() string { return e.cause.Error() }
+func (e limitedLookup) Unwrap() error { return e.cause }
+
+// LookupError returns the error of a command that only reads. If its kind is Quota, the exit code becomes ExitUnavailable:
+// the lookup has no answer yet, and is safe to repeat. A write that exceeds a quota keeps ExitRefused.
+func LookupError(err error) error {
+	if errors.Is(err, registry.Quota) {
+		return limitedLookup{err}
+	}
+	return err
+}
+
+// ExitCode returns the exit code of a command that ended with err.
+func ExitCode(err error) int {
+	var usage UsageError
+	switch {
+	case err == nil:
+		return ExitOK
+	case errors.As(err, &usage):
+		return ExitUsage
+	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale), vault.Temporary(err):
+		return ExitUnavailable
+	case errors.As(err, new(limitedLookup)):
+		return ExitUnavailable
+	}
+	return ExitRefused
+}
+
+// ConfigError turns an error of kind Invalid into a usage error, because the same command would fail again. A
+// full disk becomes Unavailable, because the same command succeeds once there is space. Other errors stay as
+// they are.
+func ConfigError(err error) error {
+	switch {
+	case errors.Is(err, registry.Invalid):
+		return Usage(err)
+	case errors.Is(err, syscall.ENOSPC) && !errors.Is(err, registry.Unavailable):
+		return registry.Errorf(registry.Unavailable, "%v", err)
+	}
+	return err
+}

@@ -1,0 +1,169 @@
+package program
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// ReadText reads a text file that a person may have saved, as input.ReadFile does. Its errors are usage errors.
+func ReadText(path string, limit int) ([]byte, error) { return usage(input.ReadFile(path, limit)) }
+
+// ReadJSON is ReadText for JSON, as input.JSONFile reads it.
+func ReadJSON(path string, limit int) ([]byte, error) { return usage(input.JSONFile(path, limit)) }
+
+// ReadTrust is ReadText for a trust file.
+func ReadTrust(path string) ([]byte, error) { return usage(input.TrustFile(path)) }
+
+// ReadStatement is ReadText for a signed statement.
+func ReadStatement(path string) ([]byte, error) { return usage(input.Statement(path)) }
+
+func usage(text []byte, err error) ([]byte, error) {
+	if err != nil {
+		return nil, Usage(err)
+	}
+	return text, nil
+}
+
+// ReadWritten decodes a JSON file that a person has written, and that is not signed yet. Its errors are usage errors.
+func (s *Session) ReadWritten(path string, limit int, v any) error {
+	f, err := hostfs.Open(path)
+	if err != nil {
+		return Usage(err)
+	}
+	defer f.Close()
+
+	saved := input.NewReader(f)
+	text, err := saved.ReadAll(path, limit)
+	if err != nil {
+		return Usage(err)
+	}
+	s.WarnOfGuess(saved, path)
+
+	if err := input.Unmarshal(text, v); err != nil {
+		return Usagef("%s: %w", path, err)
+	}
+	return nil
+}
+
+// WarnOfGuess names the encoding of a file that was read, if the reader had to guess it.
+func (s *Session) WarnOfGuess(saved *input.Reader, path string) {
+	if line := saved.Guessed(); line > 0 {
+		s.Say("WARNING: line %d of %s is not UTF-8, and is read as Windows-1252: check its letters", line, path)
+	}
+}
+
+// ReadAtMost reads a file whose exact bytes count. Its errors are usage errors.
+func ReadAtMost(path string, limit int) ([]byte, error) {
+	f, err := hostfs.Open(path)
+	if err != nil {
+		return nil, Usage(err)
+	}
+	defer f.Close()
+	return ReadLimited(f, path, limit)
+}
+
+// ReadLimited is ReadAtMost for a stream.
+func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+	if err == nil && len(text) > limit {
+		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+	}
+	if err != nil {
+		return nil, Usage(err)
+	}
+	return text, nil
+}
+
+// MaxGrantFile is the size in bytes of the largest file of a grant. The file also has the grant's successors.
+const MaxGrantFile = 1 << 20
+
+// ReadBundleOrGrant is ReadText for a proof bundle or the file of a grant. The path - means standard input. Only a bundle may be
+// long, so the rest of a long text is read only if it begins with a whole page.
+func (s *Session) ReadBundleOrGrant(ctx context.Context, path string) ([]byte, error) {
+	source := s.Stdin
+	name := "standard input"
+	if path != "-" {
+		f, err := hostfs.Open(path)
+		if err != nil {
+			return nil, Usage(err)
+		}
+		defer f.Close()
+		source = f
+		name = path
+	}
+	return unlessDone(ctx, func() ([]byte, error) { return usage(readBundleOrGrant(source, name)) })
+}
+
+func readBundleOrGrant(source io.Reader, name string) ([]byte, error) {
+	var saved bytes.Buffer
+	start, err := io.ReadAll(io.LimitReader(input.NewReader(io.TeeReader(source, &saved)), 2*proof.MaxBundle))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+
+	if len(start) <= MaxGrantFile {
+		return input.Text(saved.Bytes(), name)
+	}
+
+	page, err := jsontext.NewDecoder(bytes.NewBuffer(input.PlainSpaces(start))).ReadValue()
+	if err != nil || page.Kind() != '{' {
+		return nil, fmt.Errorf("%s is too long for a grant, which has at most %d bytes, and does not begin with a whole page "+
+			"of a bundle", name, grant.MaxText)
+	}
+	return input.NewReader(io.MultiReader(&saved, source)).ReadAll(name, proof.MaxPagesBytes)
+}
+
+// signedText finds a compact JWS, also in quotes or in the output of -o json.
+var signedText = regexp.MustCompile(`[\w-]{20,}\.[\w-]{20,}\.[\w-]*`)
+
+// LastSigned returns the last compact JWS in a text, or "". In the file of a grant, that is its newest successor.
+func LastSigned(text string) string {
+	all := signedText.FindAllString(text, -1)
+	if all == nil {
+		return ""
+	}
+	return all[len(all)-1]
+}
+
+// ParseSigned reads a signed operation: the output of dcann sign, as text or JSON, or that of a JWT library. It ignores line
+// breaks inside the operation. Its errors are usage errors.
+func ParseSigned(file string, text []byte) (*registry.Operation, error) {
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		var signed struct {
+			Operation string `json:"operation"`
+		}
+		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
+			return nil, Usagef("%s is not signed: first sign it with dcann sign", file)
+		}
+		text = []byte(signed.Operation)
+	}
+
+	compact := strings.Join(strings.Fields(string(text)), "")
+	op, err := registry.ParseOperation(jws.Normalize([]byte(compact)))
+	if err != nil {
+		return nil, Usagef("%s is not a complete operation from dcann sign: %w", file, err)
+	}
+	return op, nil
+}
+
+// ExpectKind returns a usage error if the record is of another kind.
+func ExpectKind(history *registry.Replay, kind registry.RecordKind) error {
+	if l := history.Lineage(); l.Kind != kind {
+		return Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
+	}
+	return nil
+}

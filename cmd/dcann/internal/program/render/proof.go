@@ -1,0 +1,189 @@
+package render
+
+import (
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// ProvedView is what a verified bundle proves, for programs and in words.
+type ProvedView struct {
+	About  string    `json:"about"` // an identifier, a subject, or else the origin
+	Origin string    `json:"origin"`
+	Size   int64     `json:"size"`
+	AsOf   wire.Time `json:"asOf"`
+	Quorum string    `json:"quorum"`
+
+	Status   string             `json:"status,omitzero"` // of a record; "absent" if the log has no entry of it
+	Standing registry.OrgStatus `json:"standing,omitzero"`
+	Head     registry.OpID      `json:"head,omitzero"`
+	Version  registry.OpID      `json:"version,omitzero"`
+	Record   jsontext.Value     `json:"record,omitzero"` // as signed
+	Strands  []provedStrand     `json:"strands,omitempty"`
+
+	Grant    *grant.Content `json:"grant,omitzero"` // as signed; About is then its name
+	Warnings []string       `json:"warnings,omitempty"`
+
+	Proved    []string `json:"proved"`
+	NotProved []string `json:"notProved"`
+}
+
+type provedStrand struct {
+	ID        string            `json:"id"`
+	Provider  registry.ID       `json:"provider"`
+	Endpoints []string          `json:"endpoints,omitempty"`
+	Withheld  registry.Withheld `json:"withheld,omitzero"`
+}
+
+// ViewOfProof says what a verified bundle proves.
+func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
+	v := ProvedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
+	v.AddProved("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
+
+	switch {
+	case b.Record != nil:
+		v.addRecord(b.Record.ID, a)
+	case b.Subject != nil:
+		v.addSubject(a.Subject(merkle.Key(b.Subject.Key)))
+	default:
+		v.AddNotProved("anything about a record: the bundle has none")
+	}
+
+	if a.Quorum == "none" {
+		v.AddNotProved("that other clients see the same log, or that its index is correct: no witness cosignature required")
+	} else {
+		v.AddProved("the quorum %q of witnesses has seen the same log", a.Quorum)
+	}
+	v.AddNotProved("what has changed since %s", v.AsOf)
+	return v
+}
+
+// AddProved adds a claim that the bundle proves.
+func (v *ProvedView) AddProved(format string, args ...any) {
+	v.Proved = append(v.Proved, fmt.Sprintf(format, args...))
+}
+
+// AddNotProved adds a claim that the bundle leaves open.
+func (v *ProvedView) AddNotProved(format string, args ...any) {
+	v.NotProved = append(v.NotProved, fmt.Sprintf(format, args...))
+}
+
+func (v *ProvedView) addSubject(s *proof.Subject) {
+	v.About = "subject " + hex.EncodeToString(s.Key[:])
+	if s.Opening.Count == 0 {
+		v.Status = "absent"
+		v.AddProved("no entry of the log is about this subject")
+		return
+	}
+
+	v.AddProved("the log has %s about this subject, whose standing is %d",
+		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Standing)
+	switch merkle.Type(s.Opening.Standing) {
+	case merkle.TypeAccepted:
+		v.AddProved("if the subject is a strand, its provider has accepted it")
+	case merkle.TypeWithdrawn:
+		v.AddProved("if the subject is a strand, its provider has withdrawn")
+	}
+	v.AddNotProved("who signed these entries")
+}
+
+func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
+	s := a.Record(id)
+	v.About = string(id)
+	v.Status = string(s.Status())
+	v.Standing = s.Standing()
+	switch s.Status() {
+	case "":
+		v.Status = "absent"
+		v.AddProved("there is no such record, and this log never had one")
+		return
+	case registry.Moved:
+		v.AddProved("this country has closed the passport, which has moved away")
+		v.AddNotProved("what it is now: dcann resolve follows it")
+		return
+	case registry.Erased:
+		v.AddProved("the record was erased")
+		v.AddNotProved("who signed the erasure: the operations are gone")
+		return
+	}
+
+	l := s.History().Lineage()
+	operations := s.History().Operations()
+	v.Head = l.Head
+	if l.Kind == registry.Organisation {
+		v.AddProved("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.Standing)
+		v.AddProved("its own record is %s, and its head is %s", l.Status, l.Head)
+	} else {
+		v.AddProved("the passport is %s, and its head is %s", l.Status, l.Head)
+	}
+	v.AddProved("it has %s, validly signed, with none missing", Counted(len(operations), "operation", "operations"))
+	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
+		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
+	}
+
+	shown := operations[l.RecordSeq].Operation
+	strands := a.Strands
+	if a.Version != nil {
+		shown = a.Version.Operation
+		strands = a.Version.Strands
+		v.Version = a.Version.Operation.Name
+		v.AddProved("version %s is its operation %d (%s) of %s", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
+		v.AddNotProved("what its removed strands were: the registry shows only strands that it still holds")
+		if a.Version.Undone {
+			v.AddProved("that version was undone")
+		}
+	}
+
+	v.Record = shown.RecordJSON()
+	v.addStrands(strands)
+	if l.Kind == registry.Passport && l.Status == registry.Active {
+		v.AddNotProved("that it has no other strands: a strand that is not shown looks like a decoy")
+	}
+}
+
+func (v *ProvedView) addStrands(strands []proof.Strand) {
+	for _, s := range strands {
+		id := s.Strand.ID
+		provider := s.Strand.Provider
+		v.Strands = append(v.Strands, provedStrand{id, provider, s.Endpoints, s.Withheld})
+		switch {
+		case s.Withheld == "":
+			v.AddProved("strand %s leads to %s, and its provider has accepted it", id, strings.Join(s.Endpoints, " and "))
+		case s.Withheld == proof.ProviderUnproved:
+			v.AddProved("strand %s names the provider %s", id, provider)
+			v.AddNotProved("where strand %s leads: give dcann verify a bundle of that provider first, made at the same time", id)
+		case s.Withheld == registry.ProviderForeign:
+			v.AddProved("strand %s is in a vault abroad: the registry has logged the acceptance of its provider %s", id, provider)
+			v.AddNotProved("where strand %s leads: only country %s knows that, so use dcann resolve with the root zone",
+				id, provider.Country())
+		case s.Lapsed:
+			v.AddProved("strand %s leads nowhere: its provider has given up the key that accepted it, and must accept it again", id)
+		default:
+			v.AddProved("strand %s leads nowhere: %s", id, s.Withheld)
+		}
+	}
+}
+
+// Write writes the view as text.
+func (v *ProvedView) Write(w io.Writer) {
+	_ = program.PrintLine(w, "%s", v.About)
+	for i, text := range v.Proved {
+		_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
+	}
+	for i, text := range v.NotProved {
+		_ = program.PrintLine(w, "  %-10s %s", program.First(i, "not proved"), text)
+	}
+	for _, text := range v.Warnings {
+		_ = program.PrintLine(w, "  %-10s %s", "WARNING", text)
+	}
+}

@@ -1,0 +1,212 @@
+package render
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/decline"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// FormatUse returns a use as --use takes it.
+func FormatUse(u registry.Purpose) string {
+	text := strings.ReplaceAll(strings.Join(u.Purpose, "+"), dpv.PurposePrefix, "") + ":" +
+		strings.ReplaceAll(strings.Join(u.Class, "+"), dpv.PersonalDataPrefix, "")
+	if u.Max == nil {
+		return text
+	}
+
+	if u.Max.Life != 0 {
+		text += ",life=" + u.Max.Life.String()
+	}
+	if !u.Max.Frequency.IsZero() {
+		text += ",frequency=" + u.Max.Frequency.String()
+	}
+	if u.Max.Retention != 0 {
+		text += ",retention=" + u.Max.Retention.String()
+	}
+	return text
+}
+
+// shownRecord is the part of a signed record that is shown to people. It is not verified. A wallet builds on
+// the verified history instead (client.Replay).
+type shownRecord struct {
+	Rotation []jws.Multikey `json:"rotation"`
+	Keys     []registry.Key `json:"keys"`
+	Strands  []struct{}     `json:"strands"`
+
+	Name         string              `json:"name"`
+	LEI          string              `json:"lei"`
+	Jurisdiction string              `json:"jurisdiction"`
+	Roles        []string            `json:"roles"`
+	Domain       string              `json:"domain"`
+	Endpoints    []registry.Endpoint `json:"endpoints"`
+	Uses         []registry.Purpose  `json:"uses"`
+}
+
+// Shown decodes the parts of a record that are shown to people.
+func Shown(r wire.Record) (s shownRecord) {
+	if len(r.Record) > 0 {
+		_ = wire.Decode(r.Record, &s) // unreadable parts are not shown
+	}
+	return s
+}
+
+// ShowRecord fetches the record that arg names, and prints it unverified.
+func ShowRecord(ctx context.Context, s *program.Session, arg string) error {
+	id, err := program.ParseID(arg)
+	if err != nil {
+		return err
+	}
+
+	c, err := s.Network().Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	r, err := c.Record(ctx, id)
+	if err != nil {
+		return err
+	}
+	return s.Show(r, func(w io.Writer) { WriteLookup(w, r) })
+}
+
+// Caveats returns the reasons why a resolver's answer may be out of date. p is nil in a node's answer.
+func Caveats(p *wire.Proof) (all []string) {
+	if p == nil {
+		return nil
+	}
+	if p.Stale {
+		all = append(all, fmt.Sprintf("STALE as of %s: the resolver cannot reach its country", p.AsOf))
+	}
+	if p.Restarted != "" {
+		all = append(all, "a restore has ended the registry's log "+p.Restarted+", and may have lost changes")
+	}
+	if p.ZoneStale {
+		all = append(all, "the root zone was not confirmed for over a day (zoneStale)")
+	}
+	return all
+}
+
+// PrivateByDefault explains a passport without public strands. It is the same whether or not the holder has private ones.
+const PrivateByDefault = "strands are private by default: a lookup does not show whether there are any, and a grant leads to them"
+
+// ShowsNoStrand reports whether r is an active passport without a public strand.
+func ShowsNoStrand(r wire.Record) bool {
+	return r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
+}
+
+// WriteLookup is WriteRecord for a reader who sees only the public strands. It says why there may be none.
+func WriteLookup(w io.Writer, r wire.Record) {
+	WriteRecord(w, r)
+	if ShowsNoStrand(r) {
+		_ = program.PrintLine(w, "  %-10s %s", "", PrivateByDefault)
+	}
+}
+
+// WriteRecord writes a record as text.
+func WriteRecord(w io.Writer, r wire.Record) {
+	_ = program.PrintLine(w, "%s", r.ID)
+	line := func(name, format string, args ...any) {
+		_ = program.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
+	}
+
+	line("kind", "%s, %s", r.Kind, Status(r))
+	if r.To != "" {
+		line("moving", "to country %s", r.To)
+	}
+	for _, caveat := range Caveats(r.Proof) {
+		line("WARNING", "%s", caveat)
+	}
+	if r.Head == "" { // a proof of erasure says no more
+		return
+	}
+
+	line("head", "%s (operation %d)", r.Head, r.Seq)
+	line("created", "%s, updated %s", r.Created, r.Updated)
+	if r.FinalAt != 0 {
+		line("recovery", "a stronger rotation key can undo changes until %s", r.FinalAt)
+	}
+
+	s := Shown(r)
+	if o := r.Organisation; o != nil {
+		line("status", "%s, epoch %d%s", Status(r), o.Epoch, After(", ", o.Reason))
+		if decline.Reapplied(o.Status, o.Reason, r.Seq) {
+			line("", "the record has changed since, so the application waits for a new decision")
+		} else if decline.Is(o.Status, o.Reason) {
+			line("", "to apply again, correct the record with dcann org update")
+		}
+		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, After(", ", s.Domain), After(", LEI ", s.LEI))
+		line("roles", "%s", strings.Join(s.Roles, ", "))
+	}
+	for _, e := range s.Endpoints {
+		line("endpoint", "%s (%s)", e.URL, e.Protocol)
+	}
+	for i, u := range s.Uses {
+		standing := "not accredited"
+		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
+			standing = "accredited"
+		}
+		line(program.First(i, "uses"), "%s (%s)", FormatUse(u), standing)
+	}
+
+	for i, k := range s.Rotation {
+		line(program.First(i, "rotation"), "%d %s", i+1, k)
+	}
+	for i, k := range s.Keys {
+		retired := ""
+		if k.Retired != nil {
+			retired = ", retired"
+		}
+		line(program.First(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, Uses(k.Use), retired)
+	}
+
+	if r.Kind == registry.Passport && r.Record != nil {
+		line("strands", "%d disclosed (the record has %d digests, including hidden strands and padding)", len(r.Strands), len(s.Strands))
+	}
+	var rows [][]string
+	for _, strand := range r.Strands {
+		rows = append(rows, []string{"    " + strand.ID, LeadsTo(strand)},
+			[]string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
+	}
+	program.PrintNamed(w, 16, rows)
+}
+
+// LeadsTo returns the endpoints of a strand, or the reason why they are withheld.
+func LeadsTo(s wire.Strand) string {
+	if s.Withheld != "" {
+		return fmt.Sprintf("withheld: %s (provider %s)", s.Withheld, s.Provider)
+	}
+	return strings.Join(s.Endpoint, " ")
+}
+
+// OrganisationLine describes an organisation in one line.
+func OrganisationLine(r wire.Record) string {
+	s := Shown(r)
+	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, Status(r), s.Name, strings.Join(s.Roles, ","))
+}
+
+// Uses joins the uses of a key with commas.
+func Uses(list []registry.Use) string {
+	texts := make([]string, len(list))
+	for i, u := range list {
+		texts[i] = string(u)
+	}
+	return strings.Join(texts, ", ")
+}
+
+// Status returns the status of a record as people read it. An organisation whose record has not ended has the status
+// of its accreditation, so it is active only while it is accredited.
+func Status(r wire.Record) string {
+	if r.Organisation != nil && r.Status == registry.Active {
+		return string(r.Organisation.Status)
+	}
+	return string(r.Status)
+}

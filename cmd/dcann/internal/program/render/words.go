@@ -1,0 +1,57 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// RestoredMeans explains the event of a receipt.
+const RestoredMeans = "the vault was restored from a backup, and may have lost receipts before this one"
+
+// Gives describes what an offer gives in return.
+func Gives(o *grant.Offer) string {
+	if o.Consideration == nil {
+		return "nothing"
+	}
+	return o.Consideration.String()
+}
+
+// After returns lead and s, or nothing if s is empty.
+func After(lead, s string) string {
+	if s == "" {
+		return ""
+	}
+	return lead + s
+}
+
+// ShowTable shows a list: as JSON, or as a table with a row for each element. An empty table has no head.
+func ShowTable[T any](s *program.Session, list []T, head string, row func(T) []string) error {
+	return s.Show(list, func(w io.Writer) { WriteTable(w, list, head, row) })
+}
+
+// WriteTable writes the text form of ShowTable.
+func WriteTable[T any](w io.Writer, list []T, head string, row func(T) []string) {
+	rows := [][]string{strings.Split(head, "\t")}
+	for _, element := range list {
+		rows = append(rows, row(element))
+	}
+	if len(list) > 0 {
+		program.PrintTable(w, rows)
+	}
+}
+
+// When formats a time as RFC 3339 in UTC.
+func When(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// Counted returns a number with its noun, such as "1 file" or "2 files".
+func Counted(n int, one, several string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, several)
+}

@@ -1,0 +1,103 @@
+package program
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Session is one run of dcann: its streams, its environment and the flags that all commands share. Each run
+// makes a new one, so that tests can run in parallel.
+type Session struct {
+	Stdin   io.Reader
+	Stdout  io.Writer // only the result that the command is asked for: scripts read it
+	Stderr  io.Writer // progress, explanations, errors
+	Env     map[string]string
+	Now     func() time.Time
+	Version string // of this binary
+	AtEnd   func() // if set, it is called when everything is written, before the process ends
+
+	// LogsJSON is set in a server with log-format json. Each message, and the final error, is then one line of JSON.
+	LogsJSON bool
+
+	Args    []string // as typed
+	Command Command  // the command that runs
+
+	Variables []string // of the environment, which this or another command reads
+
+	Registry    string        // --registry
+	CA          string        // --ca
+	Insecure    bool          // --insecure
+	ProxyAll    bool          // --proxy-all
+	ProxyByName bool          // --proxy-by-name
+	Timeout     time.Duration // --timeout
+	Retry       time.Duration // --retry
+	Output      string        // --output: text or json
+	Wallet      wallet.Dir    // --wallet; empty if there is none
+
+	PassphraseFile string        // --passphrase-file
+	OutboxDir      string        // --outbox
+	TrustFile      string        // --trust
+	ProofWait      time.Duration // --proof-wait
+	Zone           ZoneFlags     // flags of some commands; the others have only the environment
+
+	Outbox *wallet.Outbox // set once a writing command has opened it
+
+	parts   sync.Once // ties keyring and network to this session
+	keyring Keyring
+	network Network
+	zone    sharedZone
+	saying  sync.Mutex
+	answers *bufio.Scanner // reads Stdin for Ask
+}
+
+// Command is what the libraries see of a command line. A cobra command has these methods.
+type Command interface {
+	CommandPath() string
+	Context() context.Context
+	Flags() *pflag.FlagSet
+	LocalNonPersistentFlags() *pflag.FlagSet
+}
+
+// Keyring returns the reader of this run's keys.
+func (s *Session) Keyring() *Keyring {
+	s.parts.Do(s.tieParts)
+	return &s.keyring
+}
+
+// Network returns the maker of this run's clients and transports.
+func (s *Session) Network() *Network {
+	s.parts.Do(s.tieParts)
+	return &s.network
+}
+
+func (s *Session) tieParts() {
+	s.keyring.session = s
+	s.network.session = s
+	s.network.life, s.network.end = context.WithCancel(context.Background())
+}
+
+// RetryIsGiven tells --retry 0 from the default.
+func (s *Session) RetryIsGiven() bool {
+	return s.Retry > 0 || s.Command != nil && s.Command.Flags().Changed("retry")
+}
+
+// Clock returns the time that statements carry, in Unix seconds.
+func (s *Session) Clock() int64 { return s.Now().Unix() }
+
+// ParseID parses an identifier from the command line. Its errors are usage errors.
+func ParseID(arg string) (registry.ID, error) {
+	id, err := input.ID(arg)
+	if err != nil {
+		return "", Usage(err)
+	}
+	return id, nil
+}

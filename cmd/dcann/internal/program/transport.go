@@ -1,0 +1,154 @@
+package program
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/pemfile"
+)
+
+// TLS returns the settings for an https registry. It trusts the authorities in --ca, or else those
+// of the system. The first call of a run reads the file, and warns of --insecure.
+func (n *Network) TLS() (*tls.Config, error) {
+	current, err := n.CurrentTLS()
+	if err != nil {
+		return nil, err
+	}
+	return current(), nil
+}
+
+// CurrentTLS is TLS for a program that runs for long. The function follows the changes of the file in --ca.
+func (n *Network) CurrentTLS() (func() *tls.Config, error) {
+	if n.tls != nil {
+		return n.tls.Value, nil
+	}
+
+	ca := n.session.CA
+	insecure := n.session.Insecure
+	if insecure {
+		n.session.Say("WARNING: --insecure: the registry's certificate is not checked. " +
+			"Anybody on the network path can impersonate the registry. For trials only.")
+	}
+
+	watched, err := pemfile.Watch(ca, func() (*tls.Config, error) { return loadTLS(ca, insecure) })
+	if err != nil {
+		return nil, err
+	}
+	n.tls = watched
+	return watched.Value, nil
+}
+
+// Warnings returns a function that says if the file in --ca has become unusable. Call it after the transports were made.
+func (n *Network) Warnings() func() []string {
+	watched := n.tls
+	return func() []string { return watched.Warnings("ca") }
+}
+
+func loadTLS(ca string, insecure bool) (*tls.Config, error) {
+	config := &tls.Config{InsecureSkipVerify: insecure}
+	if ca == "" {
+		return config, nil
+	}
+
+	text, err := pemfile.Read(ca)
+	if err != nil {
+		return nil, Usage(fmt.Errorf("--ca: %w", err))
+	}
+	config.RootCAs = x509.NewCertPool()
+	if !config.RootCAs.AppendCertsFromPEM(text) {
+		return nil, Usagef("--ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----: "+
+			"ask the registry's operator for the CA certificate", ca)
+	}
+	return config, nil
+}
+
+// transport sends a client's requests. If the registry's certificate is refused, its error says what to type.
+type transport struct {
+	next http.RoundTripper
+	ca   string // --ca
+}
+
+// sharedTransports have the connections of a run. A connection that was made without the guard must not carry a guarded request.
+type sharedTransports struct{ unguarded, guarded http.RoundTripper }
+
+func (n *Network) transports() (*sharedTransports, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.shared != nil {
+		return n.shared, nil
+	}
+
+	config, err := n.CurrentTLS()
+	if err != nil {
+		return nil, err
+	}
+	n.shared = &sharedTransports{outbound.Reloading(config, outbound.NewFailover), outbound.Reloading(config, n.GuardedWith)}
+	return n.shared, nil
+}
+
+// keepOpen hides a transport's method CloseIdleConnections. A client that is closed then leaves its connections to the next one.
+type keepOpen struct{ http.RoundTripper }
+
+// Transport returns the transport with the settings of --ca and --insecure.
+func (n *Network) Transport() (http.RoundTripper, error) {
+	shared, err := n.transports()
+	if err != nil {
+		return nil, err
+	}
+	return transport{shared.unguarded, n.session.CA}, nil
+}
+
+// GuardedTransport returns the transport for addresses that others have chosen, with the settings of --ca, --insecure
+// and the flags for a proxy.
+func (n *Network) GuardedTransport() (http.RoundTripper, error) {
+	shared, err := n.transports()
+	if err != nil {
+		return nil, err
+	}
+	return keepOpen{shared.guarded}, nil
+}
+
+// GuardedWith returns a new transport like GuardedTransport, with other settings for TLS, which can be nil.
+func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
+	switch {
+	case n.session.ProxyByName:
+		return fetch.NewProxiedByNameTransport(config)
+	case n.session.ProxyAll:
+		return fetch.NewProxiedTransport(config)
+	}
+	return fetch.NewTransport(config)
+}
+
+// The help of --proxy-all and --proxy-by-name.
+const (
+	ProxyAllUsage    = "also use HTTPS_PROXY for third-party addresses, such as other countries and vaults"
+	ProxyByNameUsage = "like --proxy-all, but the proxy resolves host names and must block private addresses"
+)
+
+func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	res, err := t.next.RoundTrip(r)
+	if _, unproved := errors.AsType[*tls.CertificateVerificationError](err); unproved {
+		err = fmt.Errorf("%w: %s; for a trial only, add --insecure", err, t.advice(err))
+	}
+	return res, err
+}
+
+// advice says what helps against a refused certificate.
+func (t transport) advice(err error) string {
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	_, elsewhere := errors.AsType[x509.HostnameError](err)
+	switch {
+	case unknown && t.ca != "":
+		return "no certificate in " + t.ca + " signed it: give --ca the certificate of the authority that did"
+	case unknown:
+		return "give the certificate of the authority that signed it with --ca FILE"
+	case elsewhere:
+		return "give --registry a name or address that the certificate is for"
+	}
+	return "look whether this machine's clock is right, and tell the registry's operator"
+}

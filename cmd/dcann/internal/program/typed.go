@@ -1,0 +1,218 @@
+package program
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+	"golang.org/x/net/idna"
+
+	"github.com/dcann/dcann/internal/input"
+)
+
+// Set sets a flag to a value as a person has typed it: on the command line, in the environment or in a file. The
+// flag's type, its Choices and its name say how the value is read. The error does not name the flag or the value.
+func Set(f *pflag.Flag, typed string) error {
+	switch f.Value.(type) {
+	case typedValue, typedList:
+		return f.Value.Set(typed)
+	}
+	return set(f, f.Value, typed)
+}
+
+func set(f *pflag.Flag, value pflag.Value, typed string) error {
+	delete(f.Annotations, warningAnnotation)
+	if off := f.Annotations[neverAnnotation]; off != nil && IsNever(typed) {
+		return value.Set(off[0])
+	}
+
+	if err := checkUnambiguous(value.Type(), typed); err != nil {
+		return err
+	}
+	if err := setByType(f, value, typed); err != nil {
+		return err
+	}
+	if warning := valueWarning(f); warning != "" {
+		annotate(f, warningAnnotation, warning)
+	}
+	return nil
+}
+
+func setByType(f *pflag.Flag, value pflag.Value, typed string) (err error) {
+	switch value.Type() {
+	case "duration":
+		d, err := input.Duration(typed)
+		if err != nil {
+			return err
+		}
+		typed = d.String()
+	case "bool":
+		yes, err := input.Bool(typed)
+		if err != nil {
+			return err
+		}
+		typed = strconv.FormatBool(yes)
+	case "int", "int64", "uint", "uint64":
+		if f.Name == "discount" {
+			typed = strings.TrimSuffix(input.Trim(typed), "%")
+		}
+		return expecting(value.Set(input.Whole(typed)), "a whole number")
+	case "float64":
+		return expecting(value.Set(input.Trim(typed)), "a number such as 2.5")
+	case "string", "stringArray":
+		typed, err = clean(f, typed)
+	case "stringSlice":
+		typed, err = cleanList(f, typed)
+	}
+	if err != nil {
+		return err
+	}
+
+	return value.Set(typed)
+}
+
+func expecting(err error, what string) error {
+	switch {
+	case errors.Is(err, strconv.ErrRange):
+		return errors.New("the number is too large")
+	case err != nil:
+		return errors.New("expected " + what)
+	}
+	return nil
+}
+
+// cleanList cleans each item of a list, which pflag reads as a line of CSV.
+func cleanList(f *pflag.Flag, typed string) (string, error) {
+	items, err := csv.NewReader(strings.NewReader(typed)).Read()
+	if err != nil {
+		return typed, nil // it is empty, or pflag says what is wrong
+	}
+
+	for i, item := range items {
+		if i > 0 {
+			item = strings.TrimLeft(item, " ")
+		}
+		items[i], err = clean(f, item)
+		if err != nil && len(items) > 1 {
+			return "", fmt.Errorf("%q: %w", item, err)
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+
+	var line bytes.Buffer
+	err = csv.NewWriter(&line).WriteAll([][]string{items})
+	return line.String(), err
+}
+
+// clean returns a text in the form that the commands take. What it cannot read, it mostly leaves to the command to
+// refuse, which knows what else the flag may be. Free text and the names of files stay as they are.
+func clean(f *pflag.Flag, typed string) (string, error) {
+	if typed == "" {
+		return "", nil
+	}
+	if choices := f.Annotations[choicesAnnotation]; choices != nil {
+		if choice, err := input.OneOf(typed, choices...); err == nil || input.Nearest(typed, choices) != nil {
+			return choice, err
+		}
+		return typed, nil
+	}
+
+	switch f.Name {
+	case "class":
+		return input.Classes.Term(typed)
+	case "purpose":
+		return input.Purposes.Term(typed)
+	case "life", "retention":
+		return input.Days(typed), nil
+	case "frequency":
+		return input.Frequency(typed), nil
+	case "country", "jurisdiction":
+		if f.Value.Type() == "string" { // dcann zone has a list of files of this name
+			country, err := input.Country(typed)
+			return string(country), err
+		}
+	case "follow":
+		country, err := input.Country(typed)
+		return string(country), err
+	case "undo", "version":
+		if op, err := input.OpID(typed); err == nil {
+			return string(op), nil
+		}
+	case "log-level", "log-format":
+		return strings.Replace(strings.ToLower(input.Trim(typed)), "warning", "warn", 1), nil
+	case "operator", "contact", "name":
+		return strings.TrimSpace(typed), nil
+	case "lei":
+		return strings.ToUpper(input.Token(typed)), nil
+	case "domain":
+		return cleanDomain(typed)
+	case "provider", "to", "passport":
+		return CleanID(typed), nil
+	case "registry", "to-registry", "endpoint", "redirect-uri", "wallet-url", "terms", "location", "licence", "upstream",
+		"bucket-endpoint", "http", "listen", "monitor", "node-listen", "node-address", "log-host", "origin", "trusted-proxies",
+		"invitation", "after":
+		return afterComma.ReplaceAllString(input.Trim(typed), ",$1"), nil
+	}
+	return typed, nil
+}
+
+// cleanDomain refuses an internationalised name, and gives its ASCII form. It does not convert the name silently, because a
+// look-alike letter would turn it into another domain.
+func cleanDomain(typed string) (string, error) {
+	domain := strings.ToLower(input.Token(typed))
+	if ascii, err := idna.Lookup.ToASCII(domain); err == nil && ascii != domain {
+		return "", fmt.Errorf("expected the name's ASCII form, which is %s", ascii)
+	}
+	return domain, nil
+}
+
+var afterComma = regexp.MustCompile(`, +(https?://)`)
+
+// CleanID returns the identifier that typed is, or else typed.
+func CleanID(typed string) string {
+	if id, err := input.ID(typed); err == nil {
+		return string(id)
+	}
+	return typed
+}
+
+// typedValue is the value of a flag that is set as Set describes.
+type typedValue struct {
+	pflag.Value
+	flag *pflag.Flag
+}
+
+func (v typedValue) Set(typed string) error { return set(v.flag, v.Value, typed) }
+
+// typedList is a typedValue that is still a list.
+type typedList struct {
+	typedValue
+	pflag.SliceValue
+}
+
+// TakeTyped makes flags read the command line as Set does.
+func TakeTyped(flags *pflag.FlagSet) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if f.Value.Type() == "YAML" { // a process.Tree, which the reader of the file must recognise
+			return
+		}
+
+		value := typedValue{f.Value, f}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			f.Value = typedList{value, list}
+		} else {
+			f.Value = value
+		}
+		if slices.Contains([]string{"0s", "[]"}, f.DefValue) { // pflag hides these from the help only for its own types
+			f.DefValue = ""
+		}
+	})
+}

@@ -1,0 +1,75 @@
+package program
+
+import (
+	"cmp"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/resolver"
+)
+
+// ZoneFlags are the flags of a command that follows the root zone.
+type ZoneFlags struct {
+	flags  *pflag.FlagSet
+	places []string
+	root   string
+}
+
+// Add adds --zone and --zone-root. Several commands may share them.
+func (z *ZoneFlags) Add(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
+
+// set returns the flags. A command that has not added them still reads their variables.
+func (z *ZoneFlags) set() *pflag.FlagSet {
+	if z.flags == nil {
+		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
+		z.flags.StringSliceVar(&z.places, "zone", nil,
+			"root zone `URL` or directory; separate several with commas (DCANN_ZONE)")
+		z.flags.StringVar(&z.root, "zone-root", "",
+			"trusted root `file` of the zone, such as 1.root.json (DCANN_ZONE_ROOT)")
+	}
+	return z.flags
+}
+
+// ErrNoZone says that neither flag is set.
+var ErrNoZone = Usagef("a root zone is needed: give its location with --zone, and its trusted root file with --zone-root")
+
+// Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
+func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
+	switch err := cmp.Or(s.FromEnv(z.set().Lookup("zone")), s.FromEnv(z.set().Lookup("zone-root"))); {
+	case err != nil:
+		return c, err
+	case len(z.places) == 0 && z.root == "":
+		return c, ErrNoZone
+	case len(z.places) == 0 || z.root == "":
+		return c, Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
+	}
+
+	c.Sources = z.places
+	c.Now = s.Now
+	c.Timeout = min(s.Timeout, federation.DefaultTimeout)
+	c.ProxyAll = s.ProxyAll
+	c.ProxyByName = s.ProxyByName
+	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err != nil {
+		return c, err
+	}
+	c.CurrentTLS, err = s.Network().CurrentTLS()
+	return c, err
+}
+
+func shown(places []string) (all []string) {
+	for _, place := range places {
+		all = append(all, outbound.Shown(place))
+	}
+	return all
+}
+
+// ResolverDir returns where commands keep what a resolver has proved, or "" without a wallet directory.
+func (s *Session) ResolverDir() resolver.Dir {
+	if s.Wallet == "" {
+		return ""
+	}
+	return resolver.Dir(filepath.Join(string(s.Wallet), "resolver"))
+}

@@ -1,0 +1,160 @@
+package program
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file refreshes a command's copy of the root zone: once, and beside the command's first reads. A command that runs for
+// longer refreshes it as often as a server does.
+
+// sharedZone has the latest refresh of a run. It is safe for concurrent use.
+type sharedZone struct {
+	mu     sync.Mutex
+	latest *zoneRefresh // nil before the first
+}
+
+// zoneRefresh is one refresh of the copy in the wallet directory.
+type zoneRefresh struct {
+	follower *federation.Follower
+	began    time.Time
+	done     chan struct{} // closed once err is set
+	err      error
+	reported atomic.Bool // a caller has got the result
+}
+
+// holds reports whether the result may serve another caller. If there is no zone at all, each caller has a try of its own.
+func (r *zoneRefresh) holds() bool {
+	select {
+	case <-r.done:
+	default:
+		return true
+	}
+
+	recent := timeutil.Since(r.began) < federation.DefaultRefresh
+	return recent && (r.follower.Zone() != nil || !r.reported.Load())
+}
+
+func (r *zoneRefresh) wait(ctx context.Context) error {
+	select {
+	case <-r.done:
+		return nil
+	case <-ctx.Done():
+		return registry.Errorf(registry.Unavailable, "the root zone was not refreshed in time: %v", context.Cause(ctx))
+	}
+}
+
+// BeginZone starts to refresh the root zone, if the command has one. Its errors are left to FollowZone.
+func (s *Session) BeginZone() { _, _ = s.beginZone() }
+
+// AwaitZone returns when a refresh that has begun is over, whatever its result.
+func (s *Session) AwaitZone(ctx context.Context) error {
+	s.zone.mu.Lock()
+	refresh := s.zone.latest
+	s.zone.mu.Unlock()
+
+	if refresh == nil {
+		return nil
+	}
+	return refresh.wait(ctx)
+}
+
+// StoredZone is BeginZone, and returns the follower with the copy in the wallet directory. It returns nil if there is no copy.
+// The copy may be out of date: use it to send reads, and never to verify their answers.
+func (s *Session) StoredZone() *federation.Follower {
+	refresh, err := s.beginZone()
+	if err != nil || refresh.follower.Load() != nil || refresh.follower.Zone() == nil {
+		return nil
+	}
+	return refresh.follower
+}
+
+// FollowZone returns the follower of the root zone, after its refresh. If that fails and the wallet directory has a copy, it warns
+// and goes on. The error can be ErrNoZone.
+func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) {
+	refresh, err := s.beginZone()
+	if err != nil {
+		return nil, err
+	}
+	if err := refresh.wait(ctx); err != nil {
+		return nil, err
+	}
+
+	reported := refresh.reported.Swap(true)
+	switch {
+	case refresh.follower.Zone() == nil:
+		return nil, ConfigError(refresh.err)
+	case refresh.err == nil || reported:
+	case errors.Is(refresh.err, federation.ErrNotStored):
+		s.Say("WARNING: %v", refresh.err)
+	default:
+		s.Say("WARNING: using the cached root zone, since it could not be refreshed: %v", refresh.err)
+	}
+	return refresh.follower, nil
+}
+
+// beginZone returns the latest refresh if that still holds, and otherwise starts one.
+func (s *Session) beginZone() (*zoneRefresh, error) {
+	s.zone.mu.Lock()
+	defer s.zone.mu.Unlock()
+	if s.zone.latest != nil && s.zone.latest.holds() {
+		return s.zone.latest, nil
+	}
+
+	follower, err := s.newFollower()
+	if err != nil {
+		return nil, err
+	}
+
+	refresh := &zoneRefresh{follower: follower, began: time.Now(), done: make(chan struct{})}
+	s.Network().Go(func(ctx context.Context) {
+		defer close(refresh.done)
+		refresh.err = follower.RefreshQuickly(ctx)
+	})
+	s.zone.latest = refresh
+	return refresh, nil
+}
+
+// newFollower returns a follower that uses the wallet directory and the connections of this run.
+func (s *Session) newFollower() (*federation.Follower, error) {
+	c, err := s.Zone.Config(s)
+	if err != nil {
+		return nil, err
+	}
+	if s.Wallet == "" {
+		return nil, Usagef("there is no wallet directory in which to cache the root zone: name one with --wallet")
+	}
+
+	zones := filepath.Join(string(s.Wallet), "zones")
+	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
+	followed, _ := os.ReadDir(zones)
+	for _, entry := range followed { // a later root of the same zone must not make the wallet forget
+		if d := federation.Dir(filepath.Join(zones, entry.Name())); d.HasRoot(c.Root) {
+			c.Dir = d
+		}
+	}
+
+	shared, err := s.Network().transports()
+	if err != nil {
+		return nil, err
+	}
+	c.Transport = keepOpen{shared.unguarded}
+	c.GuardedTransport = keepOpen{shared.guarded}
+
+	follower, err := federation.NewFollower(c)
+	if err != nil {
+		return nil, Usagef("--zone-root: %w", err)
+	}
+	return follower, nil
+}

@@ -1,0 +1,52 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// slowOpening is how long a role may take to open before its supervisors are told to wait.
+const slowOpening = 250 * time.Millisecond
+
+// open opens the role. That can take longer than systemd or a startup probe allows, as when a gate replays its journal. So
+// meanwhile the frame asks for more time, and answers the probes at the address of --monitor.
+func (f *frame) open(ctx context.Context) (*Parts, error) {
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	opening, opened := context.WithCancel(ctx)
+	defer opened()
+
+	waiting.Go(func() {
+		if timeutil.Sleep(opening, slowOpening) {
+			waiting.Go(func() { f.manager.Starting(opening) })
+			f.answerWhileOpening(opening)
+		}
+	})
+	return f.Role.Open(ctx, f.Env)
+}
+
+func (f *frame) answerWhileOpening(ctx context.Context) {
+	if f.kind.Organisation == "" || f.org.monitor == "" {
+		return
+	}
+	l, err := service.ListenTCP(f.org.monitor)
+	if err != nil {
+		return // listenPrivately reports it
+	}
+	defer l.Close()
+
+	starting := fmt.Errorf("the %s %w", f.kind.Name, ErrStarting)
+	h := probes{style: lines, server: f.describe(), health: func() ([]string, error) { return nil, starting }}
+	h.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requestlog.Skip(w) // a scrape during the start
+		Text(w, http.StatusServiceUnavailable, starting.Error())
+	})
+	_ = servePrivate(ctx, l, h, f.Log) // the server starts without these answers too
+}

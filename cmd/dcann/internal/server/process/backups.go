@@ -1,0 +1,171 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/s3"
+)
+
+// BackupSettings say where the backups of a server go. Its backup commands write there, and the server does not.
+type BackupSettings struct {
+	Dir        string // a directory, or s3://BUCKET/PREFIX
+	Recipients []string
+	server     s3.Options
+}
+
+// Add adds the settings to a server's flags.
+func (b *BackupSettings) Add(f *pflag.FlagSet) {
+	f.StringVar(&b.Dir, "backup-dir", "", "location for the backup and restore commands: a directory, or s3://BUCKET/PREFIX")
+	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to; required for a bucket")
+	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backup S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&b.server.Region, "backup-region", "", "region of the backup bucket (default AWS_REGION, or as reported by the server)")
+	f.StringVar(&b.server.CredentialsFile, "backup-credentials", "",
+		"credentials `file` for the backup bucket, like ~/.aws/credentials (default: the AWS_ variables)")
+	f.BoolVar(&b.server.InstanceCredentials, "backup-instance-role", false,
+		"use this machine's or pod's cloud role if the backup bucket has no other credentials")
+	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of CA certificates for the backup S3 server, instead of the system CAs")
+	f.StringVar(&b.server.Proxy, "backup-proxy", "", "proxy `URL` for the backup S3 server (default HTTPS_PROXY)")
+
+	Mark(f, IsPath, "backup-credentials", "backup-ca")
+	Mark(f, isPathOrURL, "backup-dir")
+}
+
+// ReadBackupSettings reads these settings alone, from the environment and the file of any server. path may be empty.
+func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	b.Add(flags)
+	if err := setFromEnv(a, flags); err != nil || path == "" {
+		return b, err
+	}
+
+	values, err := readBackupValues(path)
+	if err != nil {
+		return b, err
+	}
+	err = setAll(flags, values, path)
+	return b, err
+}
+
+// BackupSettingsIn returns these settings as a file has them, by name. A list has commas between its values.
+func BackupSettingsIn(path string) (map[string]string, error) {
+	values, err := readBackupValues(path)
+	texts := map[string]string{}
+	for name, value := range values {
+		texts[name] = value.text
+	}
+	return texts, err
+}
+
+// HasOnlyBackupSettings tells the file of a machine that only rehearses from that of a server.
+func HasOnlyBackupSettings(path string) bool {
+	values, err := readFile(path)
+	for name := range values {
+		if !strings.HasPrefix(name, "backup") {
+			return false
+		}
+	}
+	return err == nil
+}
+
+func readBackupValues(path string) (map[string]setting, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, program.Usagef("--config: %w", err)
+	}
+	defer file.Close()
+
+	values, err := readConfig(file, path)
+	maps.DeleteFunc(values, func(name string, _ setting) bool { return !strings.HasPrefix(name, "backup") })
+	return values, err
+}
+
+// ServerOptions says how to connect to the bucket's server.
+func (b BackupSettings) ServerOptions() s3.Options {
+	o := b.server
+	o.Setting = "backup"
+	o.Owner = "the bucket"
+	o.SingleTry = true
+	return o
+}
+
+// backupWarnings returns the doubts about a server's settings. They are no errors, because the timers may have further flags.
+func backupWarnings(flags *pflag.FlagSet) []string {
+	dir := flags.Lookup("backup-dir")
+	if dir == nil || !s3.IsURL(dir.Value.String()) {
+		return nil
+	}
+	if recipients, _ := flags.GetStringSlice("backup-recipients"); len(recipients) > 0 {
+		return nil
+	}
+	return []string{"backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
+		"Each backup without --recipient fails: add an age public key to backup-recipients"}
+}
+
+// Check returns what is wrong with the settings and the files that they name. It asks nobody.
+func (b BackupSettings) Check() error {
+	if _, err := b.ParseRecipients(); err != nil || !s3.IsURL(b.Dir) {
+		return err
+	}
+
+	if _, _, err := s3.ParseLocation(b.Dir); err != nil {
+		return fmt.Errorf("backup-dir: %w", err)
+	}
+	if _, err := s3.ParseEndpoint(b.server.Endpoint); err != nil && b.server.Endpoint != "" {
+		return fmt.Errorf("backup-endpoint: %w", err)
+	}
+	if _, err := s3.NewTransport(b.ServerOptions()); err != nil {
+		return err
+	}
+	if b.server.CredentialsFile == "" { // the backup job may have variables that this process lacks
+		return nil
+	}
+	_, err := s3.Connect(b.ServerOptions())
+	return err
+}
+
+// ParseRecipients returns the keys of backup-recipients.
+func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
+	for _, value := range b.Recipients {
+		recipients, err := ParseRecipients(value)
+		if err != nil {
+			return nil, fmt.Errorf("backup-recipients: %w", err)
+		}
+		all = append(all, recipients...)
+	}
+	return all, nil
+}
+
+// ParseRecipients reads public keys of age, one in a line. A text without a key is an error, so that a mistake never gives a
+// plain backup.
+func ParseRecipients(text string) ([]age.Recipient, error) {
+	if IsAgeSecret(text) {
+		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
+	}
+
+	recipients, err := age.ParseRecipients(TrimLines(text))
+	if err != nil {
+		return nil, fmt.Errorf("%w: expected a public key of age-keygen, which begins with age1", err)
+	}
+	return recipients, nil
+}
+
+// IsAgeSecret reports whether a text has a secret key of age, which no message may repeat.
+func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
+
+// TrimLines removes the blanks that pasting leaves around each line.
+func TrimLines(text string) *strings.Reader {
+	var trimmed strings.Builder
+	for line := range strings.Lines(text) {
+		trimmed.WriteString(input.Trim(line) + "\n")
+	}
+	return strings.NewReader(trimmed.String())
+}

@@ -1,0 +1,272 @@
+// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change (DESIGN 11). It
+// replays every leaf to check that the registry has obeyed the rules, which package audit implements. This package fetches
+// and stores the leaves, and stores the evidence if the registry breaks a rule. A witness, which only checks that the log
+// is append-only, becomes an auditor by calling [Auditor.Audit] before it cosigns.
+//
+// A checkpoint is the log's origin (its name), size and root hash, signed by the registry. The last leaf of each
+// checkpoint is a seal: a leaf that records the time and the root hash of the registry's data.
+//
+// A leaf is validated only after it is proved to be in a signed log. So a broken node or an attacker on the network can
+// delay the auditor, but cannot make it accuse the registry.
+//
+// Each log has a directory, as in package witness:
+//
+//	leaves       all leaves, 82 bytes each
+//	audited      how many leaves were validated, their root, and the largest checkpoint seen
+//	state/       what the rules know after those leaves; a cache of them (package auditstore)
+//	suspicion    a broken rule that is not confirmed yet; it blocks all approvals meanwhile
+//	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
+//
+// New leaves are written first, then audited, and then the state. So after a crash the state can only be behind, and a start
+// replays the leaves that it lacks. A state that is ahead or damaged is rebuilt.
+//
+// Start reading at Auditor.Audit. replica.go validates new leaves, and download.go fetches them. load.go starts or rebuilds
+// the state, suspicion.go confirms a broken rule, and rewind.go follows a restore. tail.go repairs the newest leaves, and
+// recheck.go the others.
+package auditor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Config configures an Auditor.
+type Config struct {
+	Data  string           // directory; only one Auditor at a time may use it
+	Trust *proof.Trust     // holds the key of the log
+	Nodes []*client.Client // nodes of one registry; at least one of them must serve the signed log
+	Now   func() time.Time
+
+	Log    *slog.Logger       // optional; gets what the auditor has found wrong with its own files
+	Budget *auditstore.Budget // optional; the auditors of one process share it
+}
+
+// Auditor audits the log of one registry. After a restore from a backup, the registry starts a new log with a higher epoch,
+// and the Auditor moves on to that. It is safe for concurrent use.
+type Auditor struct {
+	config   Config
+	fs       vfs.FS
+	registry atomic.Pointer[registryConfig]
+	status   status
+
+	closing   chan struct{} // closed by Close
+	closeOnce sync.Once
+
+	lock      chan struct{}       // a lock, held while a job runs; guards the fields below
+	replicas  map[string]*replica // by origin
+	preferred int                 // index of the node to ask first, modulo the number of nodes
+}
+
+// status is what an Auditor and its replicas tell each other. It needs no lock.
+type status struct {
+	progress atomic.Pointer[Progress]
+	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
+	settled  atomic.Bool   // none of the registry's logs has a suspicion
+}
+
+// registryConfig is the part of Config that SetRegistry can replace.
+type registryConfig struct {
+	trust *proof.Trust
+	nodes []*client.Client
+}
+
+// Progress describes how far the audit has got.
+type Progress struct {
+	Origin   string    `json:"origin"`
+	Audited  int64     `json:"audited"`  // number of audited leaves
+	Size     int64     `json:"size"`     // size of the largest checkpoint
+	Subjects int       `json:"subjects"` // number of distinct things, such as passports, that the leaves are about
+	Time     wire.Time `json:"time"`     // of the last audited leaf
+
+	Activity  Activity `json:"-"`
+	Rechecked int64    `json:"-"` // leaves that the present pass of RecheckLeaves has read
+}
+
+// Activity is long work on the auditor's own files. Meanwhile it approves nothing. The zero value stands for none.
+type Activity int
+
+// The activities.
+const (
+	Replaying  Activity = iota + 1 // it loads, rebuilds or rewinds its state
+	Confirming                     // it rebuilds its state to confirm that the log has broken a rule
+)
+
+// Finding is the error for a log that has provably misbehaved. Its kind is Unverifiable.
+type Finding struct {
+	Detail   string
+	Evidence string // path of the evidence file
+	Final    bool   // the log will never be approved again; false if only its clock is wrong
+}
+
+func (f *Finding) Error() string { return f.Detail }
+
+// Unwrap returns the kind, for errors.Is.
+func (f *Finding) Unwrap() error { return registry.Unverifiable }
+
+// New returns an Auditor. It does no I/O.
+func New(c Config) *Auditor {
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Budget == nil {
+		c.Budget = new(auditstore.Budget)
+	}
+
+	a := &Auditor{config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), replicas: map[string]*replica{}}
+	a.SetRegistry(c.Trust, c.Nodes)
+	a.status.progress.Store(new(Progress))
+	return a
+}
+
+// SetRegistry replaces Trust and Nodes of the Config.
+func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
+	a.registry.Store(&registryConfig{trust, nodes})
+}
+
+// Close interrupts any long work, makes the state durable, and closes the files. No call may be running.
+func (a *Auditor) Close() (err error) {
+	a.closeOnce.Do(func() { close(a.closing) })
+	a.lock <- struct{}{}
+	defer func() { <-a.lock }()
+
+	for origin := range a.replicas {
+		err = errors.Join(err, a.closeReplica(origin))
+	}
+	return err
+}
+
+// Progress returns the progress of the latest audit. It is zero before the first.
+func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
+
+// AuditPublished fetches the published checkpoint of each node, and audits them from oldest to newest. The error is the
+// first final Finding, or else the result for the newest checkpoint. It first settles any stored suspicion, for which it
+// needs no node.
+func (a *Auditor) AuditPublished(ctx context.Context) error {
+	if !a.status.settled.Load() {
+		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
+			return err
+		}
+	}
+
+	nodes := a.registry.Load().nodes
+	all := make([]proof.Checkpoint, len(nodes))
+	errs := make([]error, len(nodes))
+	var work sync.WaitGroup
+	for i, node := range nodes {
+		work.Go(func() { all[i], errs[i] = a.published(ctx, node) })
+	}
+	work.Wait()
+
+	slices.SortFunc(all, func(x, y proof.Checkpoint) int {
+		return cmp.Or(cmp.Compare(x.Epoch, y.Epoch), cmp.Compare(x.Size, y.Size))
+	})
+	all = slices.Compact(all)
+	all = slices.DeleteFunc(all, func(c proof.Checkpoint) bool { return c.Note == "" }) // the nodes that failed
+
+	err := errs[0] // the result if no node has answered
+	for _, c := range all {
+		a.status.epoch.Store(all[len(all)-1].Epoch) // from now on, Audit refuses checkpoints of older epochs
+		err = a.Audit(ctx, c.Note)
+		if f, found := errors.AsType[*Finding](err); found && f.Final {
+			break
+		}
+	}
+	return err
+}
+
+// published returns the checkpoint of a node, with its cosignatures.
+func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
+	signed, err := node.Checkpoint(ctx)
+	if err != nil { // always Unavailable: a node's error must not end the audit
+		return c, registry.Errorf(registry.Unavailable, "cannot fetch the checkpoint: %v", err)
+	}
+	if c, err = a.registry.Load().trust.Open(signed); err != nil {
+		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", outbound.Shown(node.Base()), err)
+	}
+	c.Note = signed
+	return c, nil
+}
+
+// Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew
+// of this machine's clock. If ctx ends, the progress so far is kept, and work on the auditor's own files continues.
+//
+// The error is a *Finding, audit.ErrUnknownType or an error of the disk. Or it is of kind Unverifiable for a wrong signature
+// or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
+func (a *Auditor) Audit(ctx context.Context, signed string) error {
+	receivedAt := a.config.Now()
+	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
+	if err == nil {
+		_, err = proof.ParseCheckpoint(signed) // stricter than Open: refuses size 0 and additional lines
+	}
+	if err != nil {
+		return registry.Errorf(registry.Unverifiable, "%v", err)
+	}
+	if c.Epoch < a.status.epoch.Load() { // anybody could replay an old checkpoint to make the auditor load the whole old log
+		return errEnded(c.Origin)
+	}
+
+	return a.exclusively(ctx, func(long context.Context) error {
+		a.closeEndedLogs()
+		l, err := a.replica(c.Origin)
+		if err != nil {
+			return err
+		}
+
+		return a.withState(long, l, func() error {
+			if err := l.checkTail(); err != nil {
+				return err
+			}
+			if err := a.catchUp(ctx, long, l, c); err != nil {
+				return err
+			}
+			if err := l.state.LimitTail(); err != nil {
+				return err
+			}
+
+			cosigned := c
+			cosigned.Note = signed
+			return a.checkSeal(l, cosigned, receivedAt)
+		})
+	})
+}
+
+func errEnded(origin string) error {
+	return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", origin)
+}
+
+// checkSeal checks that c ends in a seal whose time is close to receivedAt, when the auditor received c.
+func (a *Auditor) checkSeal(l *replica, c proof.Checkpoint, receivedAt time.Time) error {
+	sealed, err := l.finalSeal(c)
+	if err != nil {
+		return err
+	}
+
+	skew := sealed.Seal.Time.Time().Sub(receivedAt)
+	if skew.Abs() <= proof.MaxSkew {
+		return nil
+	}
+
+	// The auditor's own clock proves nothing to others. Only the signed times of cosigners can be evidence against the log.
+	if err := audit.CompareClocks(a.registry.Load().trust, sealed); err != nil {
+		return err
+	}
+	return registry.Errorf(registry.Unverifiable, "the newest timestamp (seal) of the log %s at size %d is dated %s, "+
+		"and the auditor's clock says %s: expected at most %s between them; a clock is wrong, or the log has stalled",
+		c.Origin, c.Size, wire.Time(sealed.Seal.Time), wire.Time(registry.MillisOf(receivedAt)), proof.MaxSkew)
+}

@@ -1,0 +1,245 @@
+package auditor
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+func mustSucceed(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// fixture is a registry that may cheat, its node, and an auditor.
+type fixture struct {
+	testing.TB
+	*rogue.Registry
+	*Auditor
+	node *rogue.Node
+}
+
+// newFixture returns a registry with a policy, a provider, a passport and its strand: four subjects in six leaves. Its
+// Seal method adds a leaf, and returns a handler that serves the log as it is then.
+func newFixture(t testing.TB) *fixture {
+	f := &fixture{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
+	f.Auditor = New(Config{
+		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + f.Key()))), Now: time.Now,
+		Nodes: []*client.Client{clientOf(f.node)},
+	})
+	t.Cleanup(func() {
+		f.restart()
+		f.node.Close()
+	})
+	return f
+}
+
+func clientOf(n *rogue.Node) *client.Client {
+	return rogue.Must(client.New(n.URL, client.Options{Timeout: 2 * time.Minute}))
+}
+
+// restart replaces the auditor by a new one on the same data.
+func (f *fixture) restart() {
+	next := New(f.config)
+	if err := f.Close(); err != nil {
+		f.Fatal(err)
+	}
+	f.Auditor = next
+}
+
+// expectAudit lets the node serve h, runs an audit, and expects an error of this kind that contains text. A nil kind
+// means success.
+func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
+	f.Helper()
+	f.node.Show(h)
+	err := f.AuditPublished(f.Context())
+	if !errors.Is(err, kind) || err != nil && !strings.Contains(err.Error(), text) {
+		f.Fatalf("audit: got %v, want %v with %q", err, kind, text)
+	}
+	return err
+}
+
+// file returns the path of one of the auditor's files for the current log.
+func (f *fixture) file(name string) string {
+	return rogue.Must(witness.MakeDir(f.config.Data, f.Origin)).File(name)
+}
+
+// An interrupted audit continues after the last complete batch, without fetching the earlier tiles again.
+func TestAuditResumesAfterRestart(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	early := f.Seal()
+	f.expectAudit(early, nil, "")
+
+	f.Grow(batchLeaves + 1000)
+	v := f.Seal()
+	withoutTile := func(tile string) http.HandlerFunc {
+		return func(out http.ResponseWriter, r *http.Request) {
+			if !strings.HasPrefix(r.URL.Path, "/tile/entries/"+tile) {
+				v.ServeHTTP(out, r)
+			}
+		}
+	}
+
+	// A batch is 256 tiles, so the audit fails in the second batch.
+	f.expectAudit(withoutTile("258"), registry.Unavailable, "does not serve")
+
+	f.restart()
+	mustSucceed(os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
+
+	// The tiles 000 to 099 are no longer needed. The subjects are the new passports and the fixture's four.
+	f.expectAudit(withoutTile("0"), nil, "")
+	if p := f.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
+		t.Errorf("got the progress %+v, want %d leaves audited and %d subjects", p, v.Size, batchLeaves+1004)
+	}
+	f.expectAudit(early, nil, "") // a node that is behind
+}
+
+// A signed checkpoint that breaks the rules gives a final finding, with evidence that others can check.
+func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
+	t.Parallel()
+	// Each key is a part of the expected finding. earlier is the registry before it grew by 600 entries.
+	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.View{
+		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.View {
+			r.TakeMap(earlier)
+			return r.Seal()
+		},
+		"was not deactivated": func(r, _ *rogue.Registry) rogue.View {
+			r.Erase()
+			return r.Seal()
+		},
+		"final only after 72h": func(r, _ *rogue.Registry) rogue.View {
+			r.Deactivate()
+			r.Skew = time.Minute
+			r.Erase()
+			return r.Seal()
+		},
+		"under its old origin": func(r, _ *rogue.Registry) rogue.View {
+			r.Epoch++
+			return r.Seal()
+		},
+		// These three are forks that are shorter than, as long as, and longer than the audited log of 607 leaves.
+		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.View { return earlier.Seal() },
+		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.View {
+			earlier.Grow(600)
+			return earlier.Seal()
+		},
+		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.View {
+			earlier.Grow(900)
+			return earlier.Seal()
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			f := newFixture(t)
+			earlier := f.Fork()
+			f.Grow(600)
+			honest := f.Seal()
+			f.expectAudit(honest, nil, "")
+
+			f.restart()
+			found := f.expectAudit(misbehave(f.Registry, earlier), registry.Unverifiable, want).(*Finding)
+			proved, err := audit.Check(bytes.NewReader(rogue.Must(os.ReadFile(found.Evidence))), f.config.Trust)
+			if err != nil || proved.Detail != found.Detail || !found.Final {
+				t.Errorf("got the finding %+v, whose evidence proves %v, %v, want a final finding with the same detail", found, proved, err)
+			}
+
+			// Neither an honest log nor a restart clears the finding.
+			f.expectAudit(honest, registry.Unverifiable, want)
+			f.restart()
+			f.expectAudit(honest, registry.Unverifiable, "found to lie")
+		})
+	}
+}
+
+// Damage that the log's key has not signed fails one audit, but does not stop later ones.
+func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	forged := f.Fork()
+	forged.Erase()
+	f.Update()
+	v := f.Seal()
+	altered := v
+	altered.Leaves = forged.Seal().Leaves
+
+	// The node serves forged leaves, then a log with another key, then errors, and at last the honest log.
+	f.expectAudit(altered, registry.Unavailable, "do not fit")
+	f.expectAudit(rogue.New().Seal(), registry.Unverifiable, "trusted key")
+	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Invalid) }), registry.Unavailable, "")
+	f.expectAudit(v, nil, "")
+
+	// The auditor's own copy is damaged, and it has no state. Without its file of progress, it audits the log anew.
+	f.restart()
+	mustSucceed(os.RemoveAll(f.file(stateDir)))
+	leaves := rogue.Must(os.ReadFile(f.file("leaves")))
+	leaves[merkle.LeafSize-1]++
+	mustSucceed(os.WriteFile(f.file("leaves"), leaves, 0o600))
+	f.expectAudit(f.Seal(), registry.Invalid, "damaged")
+	mustSucceed(os.Remove(f.file(auditedFile)))
+	f.expectAudit(f.Seal(), nil, "")
+}
+
+// The audit reaches the end of the log even if the first of two nodes is of no use.
+func TestOneHonestNodeIsEnough(t *testing.T) {
+	t.Parallel()
+	f, bad := newFixture(t), rogue.NewNode()
+	defer bad.Close()
+	f.config.Nodes = []*client.Client{clientOf(bad), clientOf(f.node)}
+
+	// That node is behind, serves another registry, or answers 404.
+	for _, badHandler := range []http.Handler{f.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
+		bad.Show(badHandler)
+		f.restart()
+		v := f.Seal()
+		f.expectAudit(v, nil, "")
+		if f.Progress().Audited != v.Size {
+			t.Errorf("got %+v, want size %d", f.Progress(), v.Size)
+		}
+	}
+}
+
+// The registry erases a passport a minute after its deactivation, although its policy demands 72 hours. It then stops
+// serving the policy's bundle. The auditor still knows the policy from the audit before.
+func TestAuditorRemembersWithheldPolicy(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Deactivate()
+	f.expectAudit(f.Seal(), nil, "")
+	f.Skew = time.Minute
+	f.Erase()
+	v := f.Seal()
+	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
+			v.ServeHTTP(out, r)
+		}
+	}), registry.Unverifiable, "final only after 72h")
+}
+
+// A seal that is ten minutes behind or ahead of the auditor's clock is refused. Skew shifts the registry's clock.
+func TestSealWithWrongTimeIsNotApproved(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Skew = -10 * time.Minute
+	slow := f.Seal()
+	f.expectAudit(slow, registry.Unverifiable, "a clock is wrong")
+	f.Skew = 0
+	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(slow, registry.Unverifiable, "a clock is wrong")
+	f.Skew = 10 * time.Minute
+	f.expectAudit(f.Seal(), registry.Unverifiable, "a clock is wrong")
+}

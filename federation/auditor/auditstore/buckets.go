@@ -1,0 +1,100 @@
+package auditstore
+
+// This file holds the rows that an update has read.
+
+import (
+	"bytes"
+	"slices"
+	"sort"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+func compareKeys(a, b merkle.Key) int { return bytes.Compare(a[:], b[:]) }
+
+// A merkle.Row is a list of versions, each a size of the log and an opening. An auditor needs only the newest map. So each
+// of its rows has one version with the size 0, which is not stored.
+const (
+	sizeBytes    = 8
+	openingBytes = 41
+)
+
+// row is one subject.
+type row struct {
+	key     merkle.Key
+	opening merkle.Opening
+	note    audit.SubjectState
+	inMap   [sizeBytes + openingBytes]byte // a merkle.Row with the opening that Update.top has
+	stored  bool
+	changed bool
+}
+
+// bucket has all rows of a range of keys, in ascending order.
+type bucket struct {
+	last merkle.Key
+	rows []row
+}
+
+// readRows returns the stored rows from first to last.
+func readRows(it *pebble.Iterator, first, last merkle.Key) ([]row, error) {
+	rows := make([]row, 0, 17) // a full bucket and one new subject
+	end := subjectKey(last)
+	for found := it.SeekGE(subjectKey(first)); found && bytes.Compare(it.Key(), end) <= 0; found = it.Next() {
+		value, err := verified(it.Key(), it.Value())
+		if err != nil {
+			return nil, err
+		}
+		if len(it.Key()) != len(end) || len(value) != openingBytes+audit.SubjectStateSize {
+			return nil, damaged("the row %x has a wrong length", it.Key())
+		}
+
+		r := row{key: merkle.Key(it.Key()[1:]), stored: true}
+		copy(r.inMap[sizeBytes:], value[:openingBytes])
+		r.opening = merkle.Row(r.inMap[:]).At(0)
+		r.note = audit.DecodeSubjectState([audit.SubjectStateSize]byte(value[openingBytes:]))
+		rows = append(rows, r)
+	}
+	return rows, it.Error()
+}
+
+// loadedRows has the buckets of an update, in ascending order. It implements merkle.Rows within each of them.
+type loadedRows struct {
+	buckets []bucket
+	rest    []row // what Next returns
+}
+
+// find returns the bucket of k, and the place of the first row in it whose key is k or greater.
+func (l *loadedRows) find(k merkle.Key) (*bucket, int) {
+	i := sort.Search(len(l.buckets), func(i int) bool { return bytes.Compare(l.buckets[i].last[:], k[:]) >= 0 })
+	b := &l.buckets[i]
+	return b, sort.Search(len(b.rows), func(i int) bool { return bytes.Compare(b.rows[i].key[:], k[:]) >= 0 })
+}
+
+// row returns the row of k, and adds an empty one if there is none.
+func (l *loadedRows) row(k merkle.Key) *row {
+	b, at := l.find(k)
+	if at == len(b.rows) || b.rows[at].key != k {
+		b.rows = slices.Insert(b.rows, at, row{key: k})
+	}
+	return &b.rows[at]
+}
+
+// Seek implements merkle.Rows.
+func (l *loadedRows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
+	b, at := l.find(k)
+	l.rest = b.rows[at:]
+	return l.Next()
+}
+
+// Next implements merkle.Rows.
+func (l *loadedRows) Next() (merkle.Key, merkle.Row, error) {
+	if len(l.rest) == 0 {
+		return merkle.Key{}, nil, nil
+	}
+	r := &l.rest[0]
+	l.rest = l.rest[1:]
+	return r.key, r.inMap[:], nil
+}

@@ -1,0 +1,215 @@
+package auditstore
+
+// This file opens, flushes and closes the Pebble database. On a full disk, Pebble's calls block until there is space
+// (package pebbledisk). So each call that writes runs in a goroutine, and the caller waits only while the disk works.
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+)
+
+// database is a Pebble database without a write-ahead log. A crash loses its newest batches, but only whole ones.
+type database struct {
+	fs     vfs.FS
+	dir    string
+	budget *Budget
+	disk   *pebbledisk.Disk
+
+	pending chan error // gets the result of the call that runs in the background; nil if there is none
+
+	// The background calls of open and resize set these.
+	lock *pebble.Lock
+	db   *pebble.DB
+}
+
+func newDatabase(on vfs.FS, dir string, budget *Budget) *database {
+	return &database{fs: on, dir: dir, budget: budget, disk: pebbledisk.New(on, dir, false, func(error) {})}
+}
+
+// start runs call in the background. The caller must have seen wait succeed.
+func (d *database) start(call func() error) {
+	result := make(chan error, 1)
+	d.pending = result
+	go func() { result <- call() }()
+}
+
+// wait returns the result of the background call. It returns early if the disk fails, and the call then stays pending.
+func (d *database) wait() error {
+	for {
+		failing, diskErr := d.disk.State()
+		if damage := d.disk.Damage(); damage != nil {
+			return damaged("%v", damage)
+		}
+		if diskErr != nil {
+			return fmt.Errorf("cannot write the auditor's state in %s: %w", d.dir, diskErr)
+		}
+		if d.pending == nil {
+			return nil
+		}
+
+		select {
+		case err := <-d.pending:
+			d.pending = nil
+			return err
+		case <-failing:
+		}
+	}
+}
+
+// open opens or creates the database, unless it is open. Each use begins with it, because a resize that fails leaves it closed.
+func (d *database) open() error {
+	if err := d.wait(); err != nil || d.db != nil {
+		return err
+	}
+	d.start(d.openPebble)
+	return d.wait()
+}
+
+func (d *database) openPebble() error {
+	// Pebble would take the lock itself, but its error could then be mistaken for damage.
+	if err := d.fs.MkdirAll(d.dir, 0o700); err != nil {
+		return pebbledisk.PlainError(err)
+	}
+	lock, err := pebble.LockDirectory(d.dir, d.fs)
+	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem { // closeAfterRecovery holds the lock
+		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot lock the auditor's state in %s: %w", d.dir, pebbledisk.PlainError(err))
+	}
+
+	return d.openLocked(lock)
+}
+
+// openLocked opens the database under its lock, and releases the lock if that fails.
+func (d *database) openLocked(lock *pebble.Lock) error {
+	db, err := pebble.Open(d.dir, d.options(lock))
+	if err != nil {
+		d.budget.release(d)
+		_ = lock.Close() // the first error matters
+		return d.classify(err)
+	}
+	d.lock = lock
+	d.db = db
+	return nil
+}
+
+// resize opens the database anew if its share of the budget has changed, since Pebble cannot change the size of its memtables.
+func (d *database) resize(subjects int64) error {
+	if err := d.open(); err != nil || !d.budget.isResized(d, subjects) {
+		return err
+	}
+	if err := d.flush(); err != nil {
+		return err
+	}
+
+	d.start(func() error {
+		_ = d.db.Close() // all is flushed, and opening it shows any damage
+		d.db = nil
+		return d.openLocked(d.lock)
+	})
+	return d.wait()
+}
+
+// options acquires the store's share of the budget.
+func (d *database) options(lock *pebble.Lock) *pebble.Options {
+	o := &pebble.Options{
+		Lock:                        lock,
+		DisableWAL:                  true, // the file of leaves replaces it
+		FormatMajorVersion:          pebble.FormatTableFormatV6,
+		MemTableStopWritesThreshold: memTables - 1,
+		L0CompactionThreshold:       8, // four sublevels: each costs a read for each leaf, but a compaction rewrites the next level
+		L0StopWritesThreshold:       32,
+		Logger:                      quietLogger{},
+	}
+	o.Cache, o.MemTableSize = d.budget.acquire(d)
+	d.disk.Configure(o)
+
+	// Hashes do not compress. Reads are of ranges, which Bloom filters do not help.
+	for i := range o.Levels {
+		o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
+	}
+	return o
+}
+
+// classify turns an error of opening or reading into ErrDamaged, unless the system has caused it. A missing file is damage.
+func (d *database) classify(err error) error {
+	if errors.Is(err, ErrDamaged) {
+		return err
+	}
+
+	err = pebbledisk.PlainError(err)
+	_, ofSystem := errors.AsType[syscall.Errno](err)
+	if ofSystem && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("cannot use the auditor's state in %s: %w", d.dir, err)
+	}
+	return damaged("%s: %v", d.dir, err)
+}
+
+// flush makes all batches durable.
+func (d *database) flush() error {
+	if err := d.wait(); err != nil || d.db == nil {
+		return err
+	}
+	d.start(d.db.Flush)
+	return d.wait()
+}
+
+// close flushes and closes the database. If the disk fails, close returns its error, and finishes when the disk works again.
+func (d *database) close() error {
+	err := d.flush()
+	if _, diskErr := d.disk.State(); diskErr != nil && !errors.Is(err, ErrDamaged) {
+		go d.closeAfterRecovery()
+		return err
+	}
+	return d.closeNow()
+}
+
+func (d *database) closeAfterRecovery() {
+	d.finishPending()
+	if d.db != nil {
+		_ = d.db.Flush() // so that no write is waiting for space when the disk is closed
+	}
+	_ = d.closeNow() // close has reported the disk's error
+}
+
+func (d *database) finishPending() {
+	if d.pending != nil {
+		<-d.pending // its result no longer matters
+		d.pending = nil
+	}
+}
+
+// closeNow closes the database without a flush.
+func (d *database) closeNow() error {
+	d.finishPending()
+	d.disk.Close()
+	if d.db == nil {
+		return nil
+	}
+
+	closeErr := d.db.Close()
+	unlockErr := d.lock.Close()
+	d.db = nil
+	d.budget.release(d)
+	return pebbledisk.PlainError(errors.Join(closeErr, unlockErr))
+}
+
+// quietLogger is Pebble's logger. The store learns what matters from events and errors.
+type quietLogger struct{}
+
+func (quietLogger) Infof(string, ...any)  {}
+func (quietLogger) Errorf(string, ...any) {}
+
+// Fatalf must not return. Pebble calls it when it cannot write its manifest for another cause than a full disk.
+func (quietLogger) Fatalf(format string, args ...any) {
+	panic("the auditor's state cannot be written: " + fmt.Sprintf(format, args...))
+}

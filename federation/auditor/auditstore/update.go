@@ -1,0 +1,150 @@
+package auditstore
+
+import (
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Update changes some subjects in memory, until Store.Commit stores them. It may be dropped instead.
+type Update struct {
+	rows   loadedRows
+	top    merkle.Map
+	edited []merkle.Key  // since top was computed
+	batch  *pebble.Batch // has the hashes of the buckets that have changed
+}
+
+// Begin starts an update that may edit these subjects. It sorts keys. The update holds about 2 KB for each of them. Any earlier
+// update must have been committed or dropped.
+func (s *Store) Begin(keys []merkle.Key) (*Update, error) {
+	if err := s.db.resize(s.head.Subjects); err != nil {
+		return nil, err
+	}
+	it, err := s.db.db.NewIter(rowsWith(subjectPrefix))
+	if err != nil {
+		return nil, s.db.classify(err)
+	}
+	defer it.Close()
+
+	u := &Update{top: s.top, batch: s.db.db.NewBatch()}
+	slices.SortFunc(keys, compareKeys)
+	for len(keys) > 0 {
+		first, last := s.top.BucketRange(keys[0])
+		rows, err := readRows(it, first, last)
+		if err != nil {
+			return nil, s.db.classify(err)
+		}
+		u.rows.buckets = append(u.rows.buckets, bucket{last: last, rows: rows})
+
+		for len(keys) > 0 && compareKeys(keys[0], last) <= 0 {
+			keys = keys[1:]
+		}
+	}
+	return u, nil
+}
+
+// Edit implements audit.Subjects for a key that Begin was given. The zero Opening removes the subject.
+func (u *Update) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) {
+	r := u.rows.row(k)
+	r.changed = true
+	u.edited = append(u.edited, k)
+	return &r.opening, &r.note
+}
+
+// Root returns the root of the map. It fails if a bucket with an edited subject does not match the map. So what a caller has
+// concluded from the edited subjects is reliable only after Root.
+func (u *Update) Root() (merkle.Hash, error) {
+	slices.SortFunc(u.edited, compareKeys)
+	u.edited = slices.Compact(u.edited)
+	changes := make([]merkle.Change, len(u.edited))
+	for i, k := range u.edited {
+		changes[i] = merkle.Change{Key: k, Opening: u.rows.row(k).opening}
+	}
+
+	top, err := u.top.Update(0, changes, &u.rows, u.saveBucket)
+	if err != nil {
+		return merkle.Hash{}, damaged("%v", err)
+	}
+
+	for _, c := range changes {
+		copy(u.rows.row(c.Key).inMap[:], merkle.Row(nil).With(0, c.Opening))
+	}
+	u.top = top
+	u.edited = u.edited[:0]
+	return top.Root(), nil
+}
+
+func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
+	key := append([]byte{bucketPrefix}, name...)
+	if hash == (merkle.Hash{}) {
+		return u.batch.Delete(key, nil)
+	}
+	return u.batch.Set(key, hash[:], nil)
+}
+
+// Commit stores an update, with the head after it and the hashes that the log has gained. It does not wait for the disk.
+func (s *Store) Commit(u *Update, head Head, pieces []merkle.Piece) (err error) {
+	head.mapRoot, err = u.Root()
+	if err != nil {
+		return err
+	}
+	if err := s.db.wait(); err != nil {
+		return err
+	}
+	if err := s.putTiles(u.batch, pieces); err != nil {
+		return err
+	}
+
+	head.Subjects = s.head.Subjects + u.putSubjects()
+	put(u.batch, headKey, encodeHead(head))
+	s.apply(u.batch)
+
+	s.head = head
+	s.top = u.top
+	return nil
+}
+
+// putSubjects adds the changed subjects to the batch, and returns by how many the map has grown.
+func (u *Update) putSubjects() (added int64) {
+	value := make([]byte, 0, 64)
+	for _, b := range u.rows.buckets {
+		for i := range b.rows {
+			r := &b.rows[i]
+			if !r.changed {
+				continue
+			}
+			if r.stored {
+				added--
+			}
+			if r.opening.Count == 0 {
+				_ = u.batch.Delete(subjectKey(r.key), nil) // only an indexed batch can fail
+				continue
+			}
+
+			added++
+			value = append(value[:0], r.inMap[sizeBytes:]...)
+			put(u.batch, subjectKey(r.key), r.note.Append(value))
+		}
+	}
+	return added
+}
+
+// putTiles appends pieces to their tiles. Level 0 is not stored, because the leaves give it.
+func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.Piece) error {
+	for _, p := range pieces {
+		if p.Level == 0 {
+			continue
+		}
+		hashes, err := s.Tile(merkle.Tile{Level: p.Level, Index: p.Index, Width: p.At})
+		if err != nil {
+			return err
+		}
+
+		kept := hashes[:p.At*len(merkle.Hash{})] // after a rewind, the hashes of the former log follow
+		put(batch, tileKey(p.Level, p.Index), append(kept, p.Hashes...))
+	}
+	return nil
+}

@@ -1,0 +1,134 @@
+package auditor
+
+// This file runs an Auditor's jobs one at a time, and manages its open replicas.
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// exclusively runs job under the Auditor's lock, and waits for it until ctx ends. Work on the auditor's own files can take much
+// longer than a request for a cosignature. So job runs in a goroutine, and gets a context that only Close ends.
+func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context) error) error {
+	select {
+	case a.lock <- struct{}{}:
+	case <-ctx.Done():
+		return a.errBusy()
+	}
+
+	long, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	go func() {
+		select {
+		case <-a.closing:
+			cancel()
+		case <-long.Done():
+		}
+	}()
+
+	result := make(chan error, 1)
+	go func() {
+		defer func() { <-a.lock }()
+		defer cancel()
+		result <- job(long)
+	}()
+
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return a.errBusy()
+	}
+}
+
+func (a *Auditor) errBusy() error { return errBusy(a.Progress()) }
+
+func errBusy(p Progress) error {
+	return registry.Errorf(registry.Unavailable, "the auditor has checked only %d of the log's %d entries: try again",
+		p.Audited, p.Size)
+}
+
+// withState loads the state of l, and runs work. If work suspects a broken rule or meets a damaged state, the state is rebuilt,
+// and work runs again. It also does after a repair of the newest leaves. withState stores the evidence of a lie, and returns it
+// as a Finding.
+func (a *Auditor) withState(long context.Context, l *replica, work func() error) error {
+	rebuilt := false
+	repaired := false
+	for {
+		err := l.load(long)
+		if errors.Is(err, registry.Invalid) {
+			_ = a.closeReplica(l.target.Origin) // the next audit reads the files again, which the operator may have fixed
+			return err
+		}
+		if err == nil {
+			err = work()
+		}
+
+		if errors.Is(err, errBadTail) && !repaired {
+			repaired = true
+			err = a.fromAnyNode(long, func(s source) error { return s.repairTail(long, l) })
+			if err == nil {
+				continue
+			}
+		}
+
+		if lie, ok := errors.AsType[*audit.Lie](err); ok {
+			l.setActivity(0)
+			return l.keepEvidence(lie)
+		}
+		if errors.Is(err, errSuspected) {
+			continue
+		}
+		if !errors.Is(err, auditstore.ErrDamaged) || rebuilt {
+			return err
+		}
+		l.markDamaged(err)
+		rebuilt = true
+	}
+}
+
+// replica returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
+// misbehaved.
+func (a *Auditor) replica(origin string) (*replica, error) {
+	l := a.replicas[origin]
+	if l == nil {
+		var err error
+		if l, err = a.openReplica(origin); err != nil {
+			return nil, err
+		}
+		a.replicas[origin] = l
+	}
+	return l, l.checkEvidence()
+}
+
+// closeReplica releases the memory and the files of a log, if it is open.
+func (a *Auditor) closeReplica(origin string) error {
+	l := a.replicas[origin]
+	if l == nil {
+		return nil
+	}
+	delete(a.replicas, origin)
+
+	stateErr := l.state.Close()
+	fileErr := l.file.Close()
+	return errors.Join(stateErr, fileErr)
+}
+
+// closeEndedLogs closes the logs that Audit refuses because a newer one is published.
+func (a *Auditor) closeEndedLogs() {
+	for origin, l := range a.replicas {
+		if l.hasEnded() {
+			_ = a.closeReplica(origin) // its state is only a cache
+		}
+	}
+}
+
+// hasEnded reports whether the registry has published a newer log, and nothing about this one is left to confirm.
+func (l *replica) hasEnded() bool {
+	_, epoch := proof.SplitOrigin(l.target.Origin)
+	return epoch < l.status.epoch.Load() && l.suspicion == nil
+}

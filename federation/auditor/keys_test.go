@@ -1,0 +1,146 @@
+package auditor
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// missRotation restarts the auditor with a trust file that has only the registry's next checkpoint key.
+func (f *fixture) missRotation() {
+	f.LogKey = testkit.Key()
+	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key())))
+	f.restart()
+}
+
+func (f *fixture) expectNoEvidence() {
+	f.Helper()
+	if paths := rogue.Must(filepath.Glob(f.file("*.evidence"))); paths != nil {
+		f.Errorf("the auditor has written %q: want no accusation", paths)
+	}
+}
+
+// Once a checkpoint of the new key has confirmed the stored one, a fork is a finding again.
+func TestAuditContinuesAfterMissedRotation(t *testing.T) {
+	t.Parallel()
+	for _, grown := range []int{0, 10} {
+		f := newFixture(t)
+		fork := f.Fork()
+		f.Grow(tileWidth)
+		before := f.Seal()
+		f.expectAudit(before, nil, "")
+		log := f.captureLog()
+		f.missRotation()
+
+		after := before
+		after.Note = f.Sign(before.Text())
+		if grown > 0 {
+			f.Grow(grown)
+			after = f.Seal()
+		}
+		f.expectAudit(after, nil, "")
+		if log.Len() > 0 {
+			t.Errorf("the auditor has logged %q: want no rebuild", log)
+		}
+
+		fork.LogKey = f.LogKey
+		f.expectAudit(fork.Seal(), registry.Unverifiable, "has forked")
+	}
+}
+
+// The stored checkpoint is ahead of the audited leaves, as after an interrupted audit. So only its signature protects its root.
+func TestDamagedCheckpointAccusesNobody(t *testing.T) {
+	t.Parallel()
+	for _, rotated := range []bool{false, true} {
+		f := newFixture(t)
+		audited := f.Seal()
+		f.expectAudit(audited, nil, "")
+		f.Grow(10)
+		target := f.Seal()
+		f.restart()
+		if rotated {
+			f.missRotation()
+		}
+
+		damaged := target.Checkpoint
+		damaged.Root[0]++
+		text := string(rogue.Must(os.ReadFile(f.file(auditedFile))))
+		text = strings.Replace(text, audited.Note, strings.Replace(target.Note, target.Text(), damaged.Text(), 1), 1)
+		mustSucceed(os.WriteFile(f.file(auditedFile), []byte(text), 0o600))
+
+		f.expectAudit(f.Seal(), registry.Invalid, "damaged")
+		f.expectNoEvidence()
+	}
+}
+
+// Without the former key, the auditor cannot tell a fork from damage. It approves nothing, and with that key it has evidence.
+func TestForkDuringMissedRotationIsRefused(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	formerKey := f.Key()
+	fork := f.Fork()
+	f.Update()
+	f.expectAudit(f.Seal(), nil, "")
+	f.missRotation()
+
+	fork.LogKey = f.LogKey
+	fork.Grow(10)
+	forked := fork.Seal()
+	f.expectAudit(forked, registry.Invalid, "add the former key")
+	f.expectNoEvidence()
+
+	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key() + "\nlog " + formerKey)))
+	f.restart()
+	f.expectAudit(forked, registry.Unverifiable, "has forked")
+}
+
+// openWitness opens the auditor's witness with a new key.
+func (f *fixture) openWitness() (*witness.Witness, error) {
+	return witness.Open(witness.Config{
+		Data: f.config.Data, Trust: f.config.Trust, Now: time.Now, Log: slog.New(slog.DiscardHandler), Approve: f.Audit,
+		Cosigner: rogue.Must(witness.NewCosigner("auditor.example", testkit.Key())),
+	})
+}
+
+// The test follows the advice of the error that an auditor with a new key gives.
+func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	fork := f.Fork()
+	f.Update()
+	honest := f.Seal()
+	f.node.Show(honest)
+	rogue.Must(rogue.Must(f.openWitness()).Add(t.Context(), honest.Request(0)))
+	audited := rogue.Must(os.ReadFile(f.file(auditedFile)))
+
+	f.restart()
+	pattern := filepath.Join(f.config.Data, "*", "checkpoint")
+	if _, err := f.openWitness(); err == nil || !strings.Contains(err.Error(), "delete "+pattern) {
+		t.Fatalf("with a new key: got %v, want the advice to delete %s", err, pattern)
+	}
+	for _, path := range rogue.Must(filepath.Glob(pattern)) {
+		mustSucceed(os.Remove(path))
+	}
+
+	fork.Grow(10)
+	forked := fork.Seal()
+	f.node.Show(forked)
+	_, err := rogue.Must(f.openWitness()).Add(t.Context(), forked.Request(0))
+	if found, ok := errors.AsType[*Finding](err); !ok || !found.Final {
+		t.Errorf("the first checkpoint for the new key is a fork: got %v, want a final finding", err)
+	}
+	if !bytes.Equal(rogue.Must(os.ReadFile(f.file(auditedFile))), audited) {
+		t.Error("the auditor's position has changed")
+	}
+}

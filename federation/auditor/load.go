@@ -1,0 +1,260 @@
+package auditor
+
+// This file opens a replica, and brings its state up to the audited leaves. That replays a short tail after a start, and all
+// leaves if the state is missing or damaged. The state records how far it is, so a restart continues the work.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// openReplica reads the small files of a log. It does not open the state yet.
+func (a *Auditor) openReplica(origin string) (*replica, error) {
+	dir, err := witness.MakeDir(a.config.Data, origin)
+	if err != nil {
+		return nil, err
+	}
+	l := &replica{fs: a.fs, dir: dir, logger: a.config.Log, status: &a.status, target: proof.Checkpoint{Origin: origin}}
+	if err := l.checkEvidence(); err != nil {
+		return nil, err
+	}
+	if err := vfsutil.RemoveTemporary(string(dir)); err != nil {
+		return nil, err
+	}
+
+	trust := a.registry.Load().trust
+	if err := l.readAudited(trust); err != nil {
+		return nil, err
+	}
+	if err := l.readSuspicion(trust); err != nil {
+		return nil, err
+	}
+
+	// Without a former log, all leaves are fetched. Loss reports any other error.
+	l.former, err = formerLog(a.config.Data, origin)
+	_, epoch := proof.SplitOrigin(origin)
+	needsRewind := epoch > 1 && l.audited.Size == 0
+	if needsRewind && l.former.size == 0 && isOfSystem(err) {
+		return nil, errFormerFile(err)
+	}
+
+	l.file, err = a.fs.OpenReadWrite(dir.File(leavesFile), vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return nil, err
+	}
+	l.state = auditstore.New(a.fs, dir.File(stateDir), a.config.Budget)
+	return l, nil
+}
+
+// openStored reads a stored checkpoint of the log. It verifies the signature again if the trust file still has its key. A rotation
+// takes a key out of the trust file, and a restore takes out the whole log, even while a suspicion about it is open.
+func (l *replica) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
+	if !lacksKeyOf(trust, signed) {
+		return trust.Open(signed)
+	}
+
+	c, err := proof.ParseCheckpoint(signed)
+	if err == nil && c.Origin != l.target.Origin {
+		return c, fmt.Errorf("the stored checkpoint is of the log %.80q", c.Origin)
+	}
+	_, c.Epoch = proof.SplitOrigin(c.Origin)
+	l.unverified = true
+	return c, err
+}
+
+// lacksKeyOf reports whether a well-formed checkpoint names no key of a trusted log in its signatures.
+func lacksKeyOf(trust *proof.Trust, signed string) bool {
+	var verifiers []note.Verifier
+	for _, log := range trust.Logs() {
+		for _, key := range log.Keys {
+			verifier, _ := note.NewVerifier(key) // the trust file's parser has checked it
+			verifiers = append(verifiers, verifier)
+		}
+	}
+
+	_, err := note.Open([]byte(signed), note.VerifierList(verifiers...))
+	_, unknown := errors.AsType[*note.UnverifiedNoteError](err)
+	return unknown
+}
+
+// readAudited sets audited and target from auditedFile, if there is one.
+func (l *replica) readAudited(trust *proof.Trust) error {
+	l.audited.Root = merkle.Log{}.Root()
+	text, err := os.ReadFile(l.dir.File(auditedFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	audited, signed, err := parseAudited(string(text))
+	if err != nil {
+		return l.errOwnFiles(err)
+	}
+	target, err := l.openStored(trust, signed)
+	if err != nil {
+		return l.errOwnFiles(err)
+	}
+
+	fits := 0 < audited.Size && audited.Size < target.Size || audited.Size == target.Size && audited.Root == target.Root
+	if !fits {
+		return l.errOwnFiles(errors.New("the audited entries are not those of the signed checkpoint"))
+	}
+	l.audited = audited
+	l.target = target
+	return nil
+}
+
+// errOwnFiles returns the error for damage that a rebuild cannot fix. Its kind is Invalid.
+func (l *replica) errOwnFiles(why error) error {
+	remedy := "delete " + l.dir.File(auditedFile)
+	if _, err := os.Stat(l.dir.File(suspicionFile)); err == nil {
+		remedy += ", and move " + l.dir.File(suspicionFile) + " away"
+	}
+	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or from a newer release: "+
+		"%v: if a newer release wrote them, run that release. Otherwise, to audit from the first log entry again, %s", why, remedy)
+}
+
+// markDamaged makes the next load rebuild the state.
+func (l *replica) markDamaged(why error) {
+	l.logger.Warn("rebuilding the auditor's state from its log entries", "origin", l.target.Origin, "cause", why)
+	l.stale = true
+	l.loaded = false
+}
+
+// load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an *audit.Lie.
+func (l *replica) load(ctx context.Context) error {
+	if l.loaded {
+		return nil
+	}
+	l.setActivity(Replaying)
+	if l.suspicion != nil {
+		l.setActivity(Confirming)
+		if err := l.saveSuspicion(); err != nil {
+			return err
+		}
+	}
+
+	err := l.loadState(ctx)
+	if err == nil && l.suspicion != nil {
+		err = l.confirm(ctx)
+	}
+
+	if errors.Is(err, errBadLeaves) {
+		_ = l.state.Discard() // it may have been built from those leaves; if this fails, the next load finds it damaged
+		l.setActivity(0)
+		return l.errOwnFiles(cause.Errorf("the auditor's file %s %s or was replaced: %v", l.dir.File(leavesFile), cause.PhraseDamaged, err))
+	}
+	if err != nil {
+		return err
+	}
+
+	l.loaded = true
+	l.setActivity(0)
+	return nil
+}
+
+// loadState opens the state, and replays the audited leaves that it lacks.
+func (l *replica) loadState(ctx context.Context) error {
+	if err := l.openState(); err != nil {
+		return err
+	}
+	if err := l.checkTail(); err != nil {
+		l.setActivity(0)
+		return err
+	}
+	if err := l.state.LoadMap(ctx); err != nil {
+		return err
+	}
+
+	from := l.state.Head().Size
+	err := l.replayTail(ctx)
+	if errors.Is(err, errBadLeaves) && from > 0 {
+		// Only a replay from the first leaf shows whether the leaves are wrong, or the state.
+		return fmt.Errorf("%w: it does not match the file of log entries", auditstore.ErrDamaged)
+	}
+	return err
+}
+
+// openState opens the state, and empties it if it must not be used.
+func (l *replica) openState() error {
+	if !l.stale {
+		if err := l.state.Open(); err != nil {
+			return err
+		}
+		head := l.state.Head()
+		ahead := head.Size > l.audited.Size
+		underSuspicion := l.suspicion != nil && head.Size > 0 && head.Purpose != l.suspicion.id()
+		if !ahead && !underSuspicion {
+			return nil
+		}
+	}
+
+	if err := l.state.Discard(); err != nil {
+		return err
+	}
+	l.stale = false
+	return l.state.Open()
+}
+
+// replayTail replays the leaves from the state's head to the last audited one, and hashes them against the audited root.
+func (l *replica) replayTail(ctx context.Context) (err error) {
+	head := l.state.Head()
+	l.rules = audit.NewChecker(l.target.Origin, head.Position)
+	if l.log, err = l.openLog(head.Size); err != nil {
+		return err
+	}
+	if head.Size > 0 && l.log.Root() != head.LogRoot {
+		return errBadLeaves
+	}
+
+	err = readLeaves(l.file, head.Size, l.audited.Size, func(leaves []merkle.Leaf) error {
+		if l.hasEnded() { // anybody can send an old checkpoint, and this work would hold up the new log
+			return errEnded(l.target.Origin)
+		}
+		s, err := l.replay(leaves, false)
+		if _, broken := errors.AsType[violation](err); broken || errors.Is(err, audit.ErrUnknownType) {
+			return fmt.Errorf("%w: %v", errBadLeaves, err) // these leaves have passed before
+		}
+		if err != nil {
+			return err
+		}
+		if err := l.commit(s); err != nil {
+			return err
+		}
+		return ctx.Err()
+	})
+	if err == nil && l.log.Root() != l.audited.Root {
+		return errBadLeaves
+	}
+	return err
+}
+
+// openLog returns the right edge of the Merkle tree of the first leaves. The state must cover them. The caller checks the root.
+func (l *replica) openLog(size int64) (merkle.Log, error) {
+	fullTiles := size / tileWidth
+	log, err := merkle.OpenLog(fullTiles*tileWidth, l.state)
+	if err != nil {
+		return log, err
+	}
+
+	rest, err := readTile(l.file, fullTiles, int(size%tileWidth))
+	log, _ = log.Append(rest...)
+	return log, err
+}

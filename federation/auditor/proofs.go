@@ -1,0 +1,81 @@
+package auditor
+
+// This file proves things from the local copy of a log.
+
+import (
+	"errors"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// tileWidth is the number of hashes in a full tile. A Merkle tree is read in tiles (C2SP tlog-tiles): those of level 0 hold
+// the hashes of consecutive leaves, and each hash of a higher level covers one full tile of the level below.
+const tileWidth = 256
+
+// Tile implements merkle.Tiles from the local copy. So the auditor can prove a fork even if the registry has dropped the
+// branch that was audited.
+func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
+	if t.Level > 0 {
+		return l.state.Tile(t)
+	}
+
+	leaves, err := readTile(l.file, t.Index, t.Width)
+	if errors.Is(err, errBadLeaves) {
+		return nil, l.errDamagedLeaves(t.Index*tileWidth + int64(t.Width))
+	}
+	for _, leaf := range leaves {
+		h := leaf.Hash()
+		hashes = append(hashes, h[:]...)
+	}
+	return hashes, err
+}
+
+// compareLocally checks that the local copy, which must have reached its target, begins with the checkpoint c.
+func (l *replica) compareLocally(c proof.Checkpoint) error {
+	err := audit.Compare(c, l.target, func(proof.Checkpoint) merkle.Tiles { return l })
+	if _, lied := errors.AsType[*audit.Lie](err); !lied && errors.Is(err, registry.Unverifiable) {
+		return l.errDamagedLeaves(c.Size)
+	}
+	return err
+}
+
+// errDamagedLeaves is the error for a proof that the stored leaves no longer give. It does not end the audit, since the state
+// is intact, and RecheckLeaves repairs the leaves.
+func (l *replica) errDamagedLeaves(near int64) error {
+	return cause.Errorf("the auditor's file %s %s near log entry %d: check the disk", l.dir.File(leavesFile), cause.PhraseDamaged, near)
+}
+
+// finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends
+// each checkpoint. It records the time, the root hash of the registry's data, and the epoch, which rises whenever the
+// registry is restored from a backup.
+func (l *replica) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
+	log, err := merkle.OpenLog(c.Size, l)
+	if err != nil {
+		return s, err
+	}
+	if log.Root() != c.Root {
+		return s, l.errDamagedLeaves(c.Size)
+	}
+	hashes, err := log.ProveLeaf(c.Size-1, l)
+	if err != nil {
+		return s, err
+	}
+
+	err = readLeaves(l.file, c.Size-1, c.Size, func(last []merkle.Leaf) error {
+		root, epoch, isSeal := last[0].Seal()
+		otherEpoch := c.Epoch != 0 && epoch != c.Epoch
+		if !isSeal || otherEpoch {
+			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal "+
+				"(closing entry) that belongs to this log",
+				c.Origin, c.Size)
+		}
+		s.Log = c.SealProof(hashes)
+		s.Seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}
+		return nil
+	})
+	return s, err
+}

@@ -1,0 +1,128 @@
+package auditor
+
+// This file finds and repairs damage in the file of leaves. An audit reads only its end, but a rebuild of the state and the
+// evidence of a broken rule need all of it.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+const (
+	recheckTiles = 16             // in one call; at one call a second, a pass reads 350 million leaves a day
+	recheckPause = 24 * time.Hour // between two passes
+
+	// flushEveryTiles bounds the part of a pass that a crash repeats, to about a quarter of an hour.
+	flushEveryTiles = 1024 * recheckTiles
+)
+
+var errOtherLeaves = errors.New("they differ from the audited ones")
+
+// RecheckLeaves takes one short step of a pass over the stored leaves of the last audited log. It replaces damaged leaves by
+// those of the registry. Call it about once a second, after a successful audit. A pass continues after a restart.
+func (a *Auditor) RecheckLeaves(ctx context.Context) error {
+	return a.exclusively(ctx, func(long context.Context) error {
+		l := a.replicas[a.Progress().Origin]
+		if l == nil || !l.loaded {
+			return nil
+		}
+		return a.withState(long, l, func() error {
+			return a.fromAnyNode(ctx, func(s source) error { return s.recheck(ctx, l, a.config.Now()) })
+		})
+	})
+}
+
+func (s source) recheck(ctx context.Context, l *replica, now time.Time) error {
+	pass, err := l.state.Recheck()
+	if err != nil {
+		return err
+	}
+	if pass.NextTile == 0 && now.Sub(time.Unix(pass.Finished, 0)).Abs() < recheckPause {
+		return nil
+	}
+
+	fullTiles := l.audited.Size / tileWidth // each start and each audit check the rest
+	end := min(pass.NextTile+recheckTiles, fullTiles)
+	for index := pass.NextTile; index < end; index++ {
+		if err := s.recheckTile(ctx, l, index); err != nil {
+			return err
+		}
+	}
+
+	pass.NextTile = end
+	if end == fullTiles {
+		pass = auditstore.Recheck{Finished: now.Unix()}
+	}
+	l.rechecked = end * tileWidth
+	l.publishProgress()
+
+	if err := l.state.SetRecheck(pass); err != nil {
+		return err
+	}
+	if end > 0 && end%flushEveryTiles == 0 {
+		return l.state.Flush()
+	}
+	return nil
+}
+
+// recheckTile compares one full tile of leaves with its hash in the state, and repairs it if they differ.
+func (s source) recheckTile(ctx context.Context, l *replica, index int64) error {
+	want, err := l.tileHash(index)
+	if err != nil {
+		return err
+	}
+	leaves, err := readTile(l.file, index, tileWidth)
+	if err == nil && hashOfTile(leaves) == want {
+		return nil
+	}
+
+	leaves, err = s.fetchTile(ctx, l, index, want)
+	if err != nil {
+		return err
+	}
+	return l.replaceLeaves(index*tileWidth, leaves)
+}
+
+// replaceLeaves durably overwrites damaged leaves from an index on.
+func (l *replica) replaceLeaves(first int64, leaves []merkle.Leaf) error {
+	writeErr := writeLeaves(l.file, first, leaves)
+	syncErr := l.file.Sync()
+	if err := errors.Join(writeErr, syncErr); err != nil {
+		return err
+	}
+
+	l.logger.Warn("replaced damaged log entries by the registry's: check the disk",
+		"file", l.dir.File(leavesFile), "first", first, "count", len(leaves))
+	return nil
+}
+
+// tileHash returns the state's hash of a full tile of leaves.
+func (l *replica) tileHash(index int64) (merkle.Hash, error) {
+	upper, err := l.state.Tile(merkle.Tile{Level: 1, Index: index / tileWidth, Width: int(index%tileWidth) + 1})
+	if err != nil {
+		return merkle.Hash{}, err
+	}
+	return hashIn(upper, index), nil
+}
+
+// fetchTile fetches a full tile of leaves that must have the hash want.
+func (s source) fetchTile(ctx context.Context, l *replica, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
+	leaves, err := s.node.Leaves(ctx, l.target, index)
+	if err == nil && hashOfTile(leaves) != want {
+		err = errOtherLeaves
+	}
+	if err != nil {
+		return nil, errNotReplaced(index*tileWidth, err)
+	}
+	return leaves, nil
+}
+
+// errNotReplaced is the error for a node that does not serve the leaves from an index on, which a repair needs.
+func errNotReplaced(first int64, why error) error {
+	return errNotServed(fmt.Errorf("the log entries from %d on, whose stored copy is damaged: %w", first, why))
+}

@@ -1,0 +1,210 @@
+package auditor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// stepLeaves is how many leaves are replayed and committed at a time. Their buckets take about 10 MB of memory.
+const stepLeaves = 4096
+
+// replica is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,
+// replayed against the registry's rules. It grows toward a target, the largest signed checkpoint (size and root hash) seen.
+type replica struct {
+	fs     vfs.FS
+	dir    witness.Dir
+	logger *slog.Logger
+	status *status // the Auditor's
+
+	file      vfs.File         // the leaves; any after the audited ones are not validated yet
+	audited   proof.Prefix     // as in auditedFile
+	target    proof.Checkpoint // the largest checkpoint seen; audited is a prefix of it
+	former    storedLog        // the log before a restore; zero if there is none
+	suspicion *suspicion       // nil if there is none
+	failed    error            // once set, no more leaves are validated
+
+	// unverified says that target was read from a file, and that the trust file lacks its key. It may be damaged, so it accuses nobody.
+	unverified bool
+
+	// After load, these cover exactly the audited leaves.
+	state  *auditstore.Store
+	log    merkle.Log // the right edge of the Merkle tree
+	rules  audit.Checker
+	loaded bool
+	stale  bool // load must discard the state
+
+	rewindFailed          bool      // the former log's state has proved useless
+	formerUnreadableSince time.Time // zero unless the last rewind failed with errFormerUnreadable
+
+	activity  Activity
+	rechecked int64
+}
+
+// violation is the error of replay for a leaf that breaks a rule, if the state is right.
+type violation struct{ error }
+
+// step is the result of replaying some leaves. Nothing of it is stored until commit.
+type step struct {
+	update *auditstore.Update
+	rules  audit.Checker
+	log    merkle.Log
+	pieces []merkle.Piece
+}
+
+// extend stores and validates the next leaves. p is the size and root that the log must have with these leaves; the caller
+// has proved that the target begins with p. policies are the registry's policy entries, which set parameters of the rules.
+// If the leaves seem to break a rule, the error is errSuspected.
+func (l *replica) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
+	log, _ := l.log.Append(leaves...)
+	if log.Root() != p.Root {
+		return errNotServed(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
+	}
+
+	// Store the leaves before validating them: the evidence of a broken rule includes them.
+	if err := writeLeaves(l.file, l.log.Size(), leaves); err != nil {
+		return err
+	}
+	if err := l.file.Sync(); err != nil {
+		return err
+	}
+
+	l.rules.Learn(policies)
+	for some := range slices.Chunk(leaves, stepLeaves) {
+		if err := l.validate(some, p); err != nil {
+			return err
+		}
+		if ctx.Err() != nil && l.log.Size() < p.Size {
+			return errBusy(*l.status.progress.Load())
+		}
+	}
+	return nil
+}
+
+// validate checks the next stored leaves against all rules, and records them as audited. They are part of p, a prefix of the
+// target. A first violation becomes a suspicion, and the same under a suspicion becomes an *audit.Lie.
+func (l *replica) validate(leaves []merkle.Leaf, p proof.Prefix) error {
+	s, err := l.replay(leaves, true)
+	if err == nil && s.log.Size() == l.target.Size {
+		if endErr := s.rules.End(); endErr != nil {
+			err = violation{endErr}
+		}
+	}
+
+	if errors.Is(err, audit.ErrUnknownType) { // this release is too old for the leaf, which is not the log's fault
+		l.failed = err
+		return err
+	}
+	if broken, ok := errors.AsType[violation](err); ok {
+		return l.accuse(broken, s.rules, p)
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := l.setAudited(s.log); err != nil {
+		return err
+	}
+	if err := l.commit(s); err != nil {
+		l.loaded = false // the state is behind the audited leaves
+		return err
+	}
+	return nil
+}
+
+// replay applies leaves to a copy of the state. Without checkRoots it skips the roots in their seals, which take most of the time.
+func (l *replica) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
+	var subjects []merkle.Key
+	for _, leaf := range leaves {
+		if leaf.Type() != merkle.TypeSeal {
+			subjects = append(subjects, leaf.Subject())
+		}
+	}
+	s.rules = l.rules
+	s.update, err = l.state.Begin(subjects)
+	if err != nil {
+		return s, err
+	}
+
+	for _, leaf := range leaves {
+		if checkRoots && leaf.Type() == merkle.TypeSeal {
+			root, err := s.update.Root()
+			if err != nil {
+				return s, err
+			}
+			if err := s.rules.CheckRoot(leaf, root); err != nil {
+				return s, violation{err}
+			}
+		}
+
+		err := s.rules.Add(leaf, s.update)
+		if errors.Is(err, audit.ErrUnknownType) {
+			return s, err
+		}
+		if err != nil {
+			return s, violation{err}
+		}
+	}
+
+	s.log, s.pieces = l.log.Append(leaves...)
+	_, err = s.update.Root() // checks the rows on which the last leaves have passed
+	return s, err
+}
+
+// setAudited durably records that the leaves of log are valid.
+func (l *replica) setAudited(log merkle.Log) error {
+	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), l.target.Note)
+	if err := vfsutil.ReplaceOn(l.fs, l.dir.File(auditedFile), text); err != nil {
+		return err
+	}
+	l.audited = proof.Prefix{Size: log.Size(), Root: log.Root()}
+	return nil
+}
+
+// commit stores a step in the state.
+func (l *replica) commit(s step) error {
+	head := auditstore.Head{Position: s.rules.Position(), LogRoot: s.log.Root()}
+	if l.suspicion != nil {
+		head.Purpose = l.suspicion.id()
+	}
+	if err := l.state.Commit(s.update, head, s.pieces); err != nil {
+		return err
+	}
+
+	l.log = s.log
+	l.rules = s.rules
+	l.publishProgress()
+	return nil
+}
+
+func (l *replica) setActivity(a Activity) {
+	l.activity = a
+	l.publishProgress()
+}
+
+// publishProgress updates the result of Auditor.Progress.
+func (l *replica) publishProgress() {
+	head := l.state.Head()
+	l.status.progress.Store(&Progress{
+		Origin:    l.target.Origin,
+		Audited:   min(head.Size, l.audited.Size),
+		Size:      l.target.Size,
+		Subjects:  int(head.Subjects),
+		Time:      wire.Time(head.Last.Time()),
+		Activity:  l.activity,
+		Rechecked: l.rechecked,
+	})
+}

@@ -1,0 +1,194 @@
+package auditor
+
+// This file keeps a damaged state from accusing an honest registry. A leaf that seems to break a rule is only a suspicion. The
+// auditor stores it at once, rebuilds the state from the leaves, and makes a finding only if the rule breaks again.
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// errSuspected says that the replica has a new suspicion, which its load must settle.
+var errSuspected = errors.New("the log seems to break a rule")
+
+// suspicion is the evidence of a broken rule, before it is confirmed. suspicionFile has its first line, without the leaves.
+type suspicion struct {
+	evidence   audit.Evidence
+	checkpoint proof.Checkpoint // the one in evidence
+	saved      bool
+}
+
+// id marks the state that is built to confirm s.
+func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
+
+// accuse handles a violation within p, a prefix of the target. rules is the checker that has found it.
+func (l *replica) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
+	if l.suspicion != nil {
+		return &audit.Lie{Origin: l.target.Origin, Detail: broken.Error(), Evidence: l.suspicion.evidence}
+	}
+
+	l.logger.Warn("a log seems to break a rule: replaying it to confirm that", "origin", l.target.Origin, "rule", broken.Error())
+	policies, _ := rules.Policies()
+	e := audit.Evidence{Claim: audit.Rule, Checkpoints: []string{l.target.Note}, Prefix: p, Policies: policies}
+	l.suspicion = &suspicion{evidence: e, checkpoint: l.target}
+	l.status.settled.Store(false)
+	l.loaded = false
+	return errSuspected
+}
+
+// saveSuspicion writes suspicionFile. Without it, a restart would forget a checkpoint that the registry may never show again.
+func (l *replica) saveSuspicion() error {
+	if l.suspicion.saved {
+		return nil
+	}
+	err := vfsutil.ReplaceOn(l.fs, l.dir.File(suspicionFile), l.suspicion.evidence.Line())
+	l.suspicion.saved = err == nil
+	return err
+}
+
+// readSuspicion sets the suspicion from its file, if there is one.
+func (l *replica) readSuspicion(trust *proof.Trust) error {
+	e, err := readSuspicionFile(l.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if _, ofSystem := errors.AsType[*fs.PathError](err); ofSystem {
+		return err
+	}
+	if err != nil {
+		return l.errOwnFiles(err)
+	}
+
+	c, err := l.openStored(trust, e.Checkpoints[0])
+	if err != nil {
+		return l.errOwnFiles(err)
+	}
+	if !c.BeginsWith(e.Prefix) {
+		return l.errOwnFiles(errors.New("the suspected entries are not those of the signed checkpoint"))
+	}
+	l.suspicion = &suspicion{evidence: e, checkpoint: c, saved: true}
+	return nil
+}
+
+func readSuspicionFile(dir witness.Dir) (e audit.Evidence, _ error) {
+	line, err := os.ReadFile(dir.File(suspicionFile))
+	if err != nil {
+		return e, err
+	}
+	if jws.DecodeJSON(bytes.TrimSpace(line), &e) != nil || len(e.Checkpoints) != 1 {
+		return e, fmt.Errorf("%s is malformed", dir.File(suspicionFile))
+	}
+	return e, nil
+}
+
+// confirm validates the suspected leaves on a state that was built for this purpose. If they pass, it drops the suspicion.
+func (l *replica) confirm(ctx context.Context) error {
+	p := l.suspicion.evidence.Prefix
+	from := min(l.audited.Size, p.Size)
+	if err := l.checkLeaves(from, p); err != nil {
+		return err
+	}
+	if from < p.Size {
+		l.target = l.suspicion.checkpoint
+	}
+
+	l.rules.Learn(l.suspicion.evidence.Policies)
+	err := readLeaves(l.file, from, p.Size, func(leaves []merkle.Leaf) error {
+		if err := l.validate(leaves, p); err != nil {
+			return err
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+
+	if err := l.fs.Remove(l.dir.File(suspicionFile)); err != nil {
+		return err
+	}
+	l.suspicion = nil
+	l.logger.Warn("the log keeps the rules, and the auditor's state was damaged: check this machine's memory and disk",
+		"origin", l.target.Origin)
+	return nil
+}
+
+// checkLeaves hashes the stored leaves from an index on, up to the end of p, and compares the root.
+func (l *replica) checkLeaves(from int64, p proof.Prefix) error {
+	log, err := l.openLog(from)
+	if err != nil {
+		return err
+	}
+
+	err = readLeaves(l.file, from, p.Size, func(leaves []merkle.Leaf) error {
+		log, _ = log.Append(leaves...)
+		return nil
+	})
+	if err == nil && log.Root() != p.Root {
+		return errBadLeaves
+	}
+	return err
+}
+
+// settleSuspicions confirms or drops the suspicions about the registry's logs, also about those that have ended. A registry must
+// not escape a finding by going silent, or by starting a new log.
+func (a *Auditor) settleSuspicions(long context.Context) error {
+	origins, err := a.suspectedLogs()
+	if err != nil {
+		return err
+	}
+
+	for _, origin := range origins {
+		l, err := a.replica(origin)
+		if err == nil {
+			err = a.withState(long, l, func() error { return nil })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	a.status.settled.Store(true)
+	return nil
+}
+
+// suspectedLogs returns the origins of the registry's logs that have a suspicion, and no finding yet.
+func (a *Auditor) suspectedLogs() (origins []string, _ error) {
+	for origin, l := range a.replicas {
+		if l.suspicion != nil && l.failed == nil {
+			origins = append(origins, origin)
+		}
+	}
+
+	dirs, err := logDirs(a.config.Data)
+	for _, dir := range dirs {
+		e, err := readSuspicionFile(dir)
+		if err != nil {
+			continue // an audit of that log reports a damaged file
+		}
+		_, confirmed := dir.Evidence(audit.Rule)
+		_, forked := dir.Evidence(audit.Fork)
+		origin := originOf(e.Checkpoints[0])
+		if !confirmed && !forked && a.replicas[origin] == nil && a.auditsCountryOf(origin) {
+			origins = append(origins, origin)
+		}
+	}
+	return origins, err
+}
+
+// auditsCountryOf reports whether a log belongs to this Auditor. Those of other countries may share its data directory.
+func (a *Auditor) auditsCountryOf(origin string) bool {
+	country, _ := proof.SplitOrigin(origin)
+	return slices.ContainsFunc(a.registry.Load().trust.Logs(), func(log proof.Log) bool { return log.Country == country })
+}

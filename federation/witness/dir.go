@@ -1,0 +1,48 @@
+package witness
+
+import (
+	"bytes"
+	"crypto/rand"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Dir is the directory in which a witness or an auditor stores its data about one transparency log that it watches. The
+// data include evidence files, each of which proves one kind of misbehaviour (a claim), such as a fork.
+type Dir string
+
+// MakeDir durably creates the directory for one log under the directory data, if it is missing. origin is the log's name.
+func MakeDir(data, origin string) (Dir, error) {
+	dir := filepath.Join(data, wire.OriginHash(origin))
+	return Dir(dir), durable.MakeDir(dir, 0o700)
+}
+
+// File returns the path of a file in d.
+func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
+
+// Evidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
+func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
+	path = d.File(string(claim) + ".evidence")
+	_, err := os.Stat(path)
+	return path, err == nil
+}
+
+// Keep durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
+// first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. Keep is safe for
+// concurrent use.
+func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
+	path, kept := d.Evidence(e.Claim)
+	if kept {
+		return path, nil
+	}
+
+	content := io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...))
+	temporary := d.File(rand.Text() + vfsutil.TemporarySuffix)
+	return path, durable.WriteVia(temporary, path, content, 0o600)
+}

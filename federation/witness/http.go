@@ -1,0 +1,144 @@
+package witness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file is the HTTP API of a witness (C2SP tlog-witness). A transparency log submits its signed checkpoints (size and
+// root hash), and the witness cosigns each one that extends the previous one. A log is identified by its origin, its name.
+
+// statuses maps kinds of errors to the API's HTTP statuses. Status 409, with which the witness tells the log what size it
+// has last cosigned, has its own error type, wire.WitnessSize.
+var statuses = map[registry.Kind]int{
+	registry.Invalid:      http.StatusBadRequest,
+	registry.Forbidden:    http.StatusForbidden,
+	registry.NotFound:     http.StatusNotFound,
+	registry.TooLarge:     http.StatusRequestEntityTooLarge,
+	registry.Unverifiable: http.StatusUnprocessableEntity,
+	registry.Unavailable:  http.StatusServiceUnavailable,
+}
+
+// The timeouts for reading a request's body, and for Config.Approve.
+const (
+	bodyTimeout    = 5 * time.Second
+	approveTimeout = 20 * time.Second
+)
+
+// Handler returns the witness's HTTP API. The submission and monitoring endpoints share one prefix. The given collectors
+// are added to /metrics.
+func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
+	mux := http.NewServeMux()
+	metrics := prometheus.NewRegistry()
+	metrics.MustRegister(append(more, w.Metrics())...)
+	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
+	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
+	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
+	mux.Handle("GET /{$}", w.handle(w.overview))
+	return requestlog.Handler(service.NoStoreByDefault(mux), w.config.Log)
+}
+
+// Metrics returns the witness's own metrics, for a caller that serves /metrics itself.
+func (w *Witness) Metrics() prometheus.Collector { return prometheus.CollectorFunc(w.collect) }
+
+// handle adapts a function that returns text or an error to an HTTP handler.
+func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
+	return func(out http.ResponseWriter, r *http.Request) {
+		text, err := answer(out, r)
+
+		size, conflict := errors.AsType[wire.WitnessSize](err)
+		switch status := statuses[registry.KindOf(err)]; {
+		case err == nil:
+			out.Header().Set("Content-Type", wire.TypeCheckpoint+"; charset=utf-8")
+			fmt.Fprint(out, text)
+		case conflict:
+			out.Header().Set("Content-Type", wire.TypeLogSize)
+			out.WriteHeader(http.StatusConflict)
+			fmt.Fprintln(out, int64(size))
+		case status != 0:
+			http.Error(out, err.Error(), status)
+		default:
+			w.config.Log.Error("cannot cosign", "request_id", requestlog.Claim(out), "error", err)
+			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server's log",
+				http.StatusInternalServerError)
+		}
+	}
+}
+
+// addCheckpoint serves the submission endpoint, which cosigns a checkpoint.
+func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (string, error) {
+	connection := http.NewResponseController(out)
+	_ = connection.SetReadDeadline(time.Now().Add(bodyTimeout)) // fails only on a test's recorder
+	body, err := io.ReadAll(http.MaxBytesReader(out, r.Body, wire.MaxAddCheckpoint))
+	if _, long := errors.AsType[*http.MaxBytesError](err); long {
+		return "", registry.Errorf(registry.TooLarge, "the request body must be at most %d bytes", wire.MaxAddCheckpoint)
+	}
+	if err != nil {
+		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyTimeout)
+	}
+	_ = connection.SetReadDeadline(time.Time{}) // an expired deadline would cancel the request's context
+
+	a, err := wire.ParseAddCheckpoint(body)
+	if err != nil {
+		return "", err
+	}
+
+	ctx, cancel := context.WithTimeout(r.Context(), approveTimeout)
+	defer cancel()
+	return w.Add(ctx, a)
+}
+
+// latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
+func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
+	// The path holds the SHA-256 of the origin. Note, the checkpoint's signed text, is empty before the first cosignature.
+	if l := w.trusted.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
+		return l.last.Load().Note, nil
+	}
+	return "", registry.Errorf(registry.NotFound, "this witness has cosigned no log whose origin (log name) has the "+
+		"requested SHA-256")
+}
+
+// overview serves the front page, for people and health checks: the witness's key, and how far it has cosigned each log.
+func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
+	text := w.config.Cosigner.Key() + "\n"
+	for _, log := range w.trusted.Load().trust.Logs() {
+		l := w.log(log.Origin)
+		text += fmt.Sprintf("%s: cosigned up to size %d", log.Origin, l.last.Load().Size)
+		if _, forked := l.dir.Evidence(audit.Fork); forked {
+			text += "; it has forked, and the evidence is kept"
+		}
+		text += "\n"
+	}
+	return text, nil
+}
+
+var (
+	sizeMetric = prometheus.NewDesc("dcann_witness_log_size", "Size up to which a log was cosigned.", []string{"origin"}, nil)
+	forkMetric = prometheus.NewDesc("dcann_witness_log_forked", "1 if there is evidence that a log has forked.",
+		[]string{"origin"}, nil)
+)
+
+func (w *Witness) collect(ch chan<- prometheus.Metric) {
+	for _, l := range w.trusted.Load().logs {
+		last := l.last.Load()
+		forked := 0.0
+		if _, kept := l.dir.Evidence(audit.Fork); kept {
+			forked = 1
+		}
+		ch <- prometheus.MustNewConstMetric(sizeMetric, prometheus.GaugeValue, float64(last.Size), last.Origin)
+		ch <- prometheus.MustNewConstMetric(forkMetric, prometheus.GaugeValue, forked, last.Origin)
+	}
+}

@@ -1,0 +1,272 @@
+// Package witness implements a witness of transparency logs (DESIGN 11, C2SP tlog-witness). A log signs checkpoints: its
+// origin (name), size and root hash. A witness cosigns a checkpoint only if it extends the last one that the witness has
+// cosigned, which attests that the log is append-only. It works for any log with C2SP checkpoints, and never sees the log's
+// entries. An auditor is a witness that also checks the entries, in [Config.Approve].
+//
+// Each log has a directory, named by the SHA-256 of its origin:
+//
+//	checkpoint      the last cosigned checkpoint, with the signatures of log and witness
+//	fork.evidence   two checkpoints that contradict each other, for package audit
+//	unproved        the last checkpoint that came with an invalid proof, and the cosigned one at that time
+//
+// A witness that loses these files cosigns any history that it is shown next. So never restore an older copy: start
+// again with a new key. Start reading at Witness.Add; http.go has the HTTP API.
+package witness
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	tlog "github.com/transparency-dev/formats/log"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Config configures a Witness. All fields except Untrusted and Approve are required.
+type Config struct {
+	Data     string       // directory; only one Witness at a time may use it
+	Trust    *proof.Trust // lists the logs to cosign; SetTrust replaces it
+	Cosigner *Cosigner
+	Now      func() time.Time
+	Log      *slog.Logger
+
+	// Untrusted is called when a checkpoint has an unknown origin or key. It must not block.
+	Untrusted func()
+
+	// Approve is called before a checkpoint is cosigned, and can refuse it. An error of kind Unverifiable means that the
+	// log is at fault. After an error of kind Unavailable, the log may retry.
+	Approve func(ctx context.Context, signed string) error
+}
+
+// Witness is a running witness. It is safe for concurrent use.
+type Witness struct {
+	config  Config
+	trusted atomic.Pointer[logSet]
+}
+
+// logSet is the set of logs that the witness cosigns. It is immutable; SetTrust replaces it.
+type logSet struct {
+	trust *proof.Trust
+	logs  map[string]*logState // by wire.OriginHash; a log stays when it is no longer trusted
+}
+
+// logState is the witness's state for one log.
+type logState struct {
+	dir Dir
+
+	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two conflicting checkpoints
+	// could both be accepted as extending last.
+	mu   sync.Mutex
+	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
+
+	unproved time.Time // when the file "unproved" was last written; guarded by mu
+}
+
+const checkpointFile = "checkpoint"
+
+// Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
+// witness's key under another name, or if a stored checkpoint is corrupt.
+func Open(c Config) (*Witness, error) {
+	w := &Witness{config: c}
+	w.trusted.Store(&logSet{logs: map[string]*logState{}})
+	if err := w.SetTrust(c.Trust); err != nil {
+		return nil, err
+	}
+	return w, nil
+}
+
+// SetTrust replaces the list of logs to cosign. Only one goroutine at a time may call it. It returns the same errors as
+// Open, and changes nothing after an error.
+func (w *Witness) SetTrust(trust *proof.Trust) error {
+	if err := w.config.Cosigner.checkKeyNotReused(trust); err != nil {
+		return err
+	}
+
+	logs := maps.Clone(w.trusted.Load().logs)
+	for _, log := range trust.Logs() {
+		if logs[wire.OriginHash(log.Origin)] != nil {
+			continue
+		}
+		dir, err := MakeDir(w.config.Data, log.Origin)
+		if err != nil {
+			return err
+		}
+		last, err := w.readCheckpoint(dir.File(checkpointFile), log.Origin)
+		if err != nil {
+			return err
+		}
+		l := &logState{dir: dir}
+		l.last.Store(last)
+		logs[wire.OriginHash(log.Origin)] = l
+	}
+
+	w.trusted.Store(&logSet{trust, logs})
+	return nil
+}
+
+// Key returns the public key in the form used in trust files.
+func (w *Witness) Key() string { return w.config.Cosigner.Key() }
+
+// log returns the state of a log that is trusted, or was trusted earlier.
+func (w *Witness) log(origin string) *logState { return w.trusted.Load().logs[wire.OriginHash(origin)] }
+
+// readCheckpoint reads a stored checkpoint, or returns the empty one if there is no file. It verifies the witness's own
+// cosignature and not the log's signature, because the log may have rotated its key since.
+func (w *Witness) readCheckpoint(path, origin string) (*proof.Checkpoint, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	var c tlog.Checkpoint
+	_, err = note.Open(text, note.VerifierList(w.config.Cosigner.verifier))
+	if err == nil {
+		_, err = c.Unmarshal(text)
+	}
+	if err != nil || c.Origin != origin {
+		return nil, w.errNotCosigned(path, origin)
+	}
+	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
+}
+
+// errNotCosigned is the error for a stored checkpoint without the witness's cosignature. An auditor can do without the file,
+// because it compares each checkpoint with its own copy of the log.
+func (w *Witness) errNotCosigned(path, origin string) error {
+	if w.config.Approve == nil {
+		return registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this witness's key "+
+			"and name: if you changed either, use the previous key and name; if the file is damaged, "+
+			"begin again with a new key and an empty directory", path, origin)
+	}
+
+	return registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this auditor's key and name: "+
+		"if you changed either by mistake, use the previous key and name. If you have replaced the key, or the file is damaged, "+
+		"delete %s and keep the other files, which let the auditor detect a fork. "+
+		"Only after a break-in or a rollback of the disk, begin again with a new key and an empty directory",
+		path, origin, filepath.Join(w.config.Data, "*", checkpointFile))
+}
+
+// Add cosigns a checkpoint that extends the last one of its log. It stores the checkpoint durably, and then returns the
+// cosignature's line.
+//
+// The error is a wire.WitnessSize if the request's old size is not the witness's. Its kind is Invalid if the old size is
+// above the new one, and Unverifiable if the consistency proof fails. Errors of proof.Trust.Open and Config.Approve are
+// passed on.
+func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
+	c, err := w.trusted.Load().trust.Open(a.Checkpoint)
+	if err != nil {
+		if w.config.Untrusted != nil && !errors.Is(err, registry.Invalid) {
+			w.config.Untrusted()
+		}
+		return "", err
+	}
+
+	l := w.log(c.Origin)
+	last := l.last.Load()
+	if err := checkConsistency(*last, c, a); err != nil {
+		w.keepEvidence(l, *last, c, a, err)
+		return "", err
+	}
+	if w.config.Approve != nil {
+		if err := w.config.Approve(ctx, c.Note); err != nil {
+			return "", err
+		}
+	}
+
+	line, err := w.config.Cosigner.Cosign(c.Note, w.config.Now())
+	if err != nil {
+		return "", err
+	}
+	c.Note += line
+	if err := l.replace(last, &c); err != nil {
+		return "", err
+	}
+	return line, nil
+}
+
+// checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there. In the
+// request a, Old is the size that the log believes last to have, and Growth is the consistency proof from that size to c.
+func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
+	switch {
+	case a.Old > c.Size:
+		return registry.Errorf(registry.Invalid, "the request's old log size is %d: expected at most the checkpoint's size, %d",
+			a.Old, c.Size)
+	case a.Old != last.Size:
+		return wire.WitnessSize(last.Size)
+	case a.Old == c.Size && c.Root != last.Root:
+		return registry.Errorf(registry.Unverifiable, "the checkpoint conflicts with what this witness knows of the log: "+
+			"the log's root hash at size %d is %s: expected %s",
+			c.Size, c.Root, last.Root)
+	case a.Old == 0 && len(a.Growth) == 0: // every checkpoint extends the empty log
+		return nil
+	case c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, Growth: a.Growth}):
+		return nil
+	}
+	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
+}
+
+// replace stores next as the last checkpoint, unless a concurrent request has replaced last in the meantime.
+func (l *logState) replace(last, next *proof.Checkpoint) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch stored := l.last.Load(); {
+	case stored.Size != last.Size:
+		return wire.WitnessSize(stored.Size)
+	case stored.Size == next.Size && stored.Note != "": // anybody can replay a checkpoint, so that must not cause a write
+		return nil
+	}
+
+	if err := vfsutil.Replace(l.dir.File(checkpointFile), []byte(next.Note), 0o600); err != nil {
+		return err
+	}
+	l.last.Store(next)
+	return nil
+}
+
+// keepEvidence stores a refused request if it indicates misbehaviour of the log. Anybody can send an old checkpoint or an
+// invalid proof, so most refusals prove nothing.
+func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.AddCheckpoint, refusal error) {
+	if _, kept := l.dir.Evidence(audit.Fork); kept || last.Size == 0 {
+		return
+	}
+
+	// Compute the root hash that the request's proof implies for the size of last. If the proof leads from that root to c,
+	// and the root is not that of last, then the log has signed two histories.
+	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.Growth, c.Size, last.Size), Growth: a.Growth}
+	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
+		path, err := l.dir.Keep(lie.Evidence)
+		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", lie, "evidence", path, "error", err)
+		return
+	}
+
+	// A larger checkpoint with an invalid proof may be a fork. Keep it for the operator, at most once a minute.
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := w.config.Now()
+	invalidProof := errors.Is(refusal, registry.Unverifiable) && c.Size > last.Size
+	if !invalidProof || now.Sub(l.unproved) <= time.Minute {
+		return
+	}
+	l.unproved = now
+
+	path := l.dir.File("unproved")
+	evidence := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}
+	err := vfsutil.Replace(path, evidence.Line(), 0o600)
+	w.config.Log.Warn("a checkpoint came with an invalid proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
+}

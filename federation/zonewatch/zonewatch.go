@@ -1,0 +1,134 @@
+// Package zonewatch tells the operator of a server about the root zone that the server follows: in its log, in
+// its metrics, and in a warning for /readyz.
+package zonewatch
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/registry"
+)
+
+// Reporter returns a function for Follower.Run. It logs what has changed with a refresh, and once an hour what
+// is about to expire. It is not safe for concurrent use.
+func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
+	var ( // what the operator was told last
+		version   registry.ZoneVersion
+		failure   bool
+		copyFails bool
+		warned    time.Time
+		sources   []string
+	)
+
+	return func(err error) {
+		switch {
+		case err != nil && (!failure || f.CopyFails() != copyFails):
+			log.Warn("the root zone cannot be refreshed", "error", err)
+		case err == nil && (failure || version != f.Zone().Version):
+			version = f.Zone().Version
+			log.Info("following the root zone", "root", version.Root.Version, "targets", version.Targets.Version)
+		}
+		failure = err != nil
+		copyFails = f.CopyFails()
+
+		unusable := sourceWarnings(f)
+		if len(unusable) > 0 && err == nil && !slices.Equal(unusable, sources) {
+			log.Warn("a source of the root zone is unusable, and another copy serves", "error", errors.Join(f.SourceErrors()...))
+		}
+		sources = unusable
+
+		if f.Zone() != nil && Warning(f) != "" && time.Since(warned) > time.Hour {
+			warned = time.Now()
+			log.Warn("root zone", "what", Warning(f))
+		}
+	}
+}
+
+// Warning returns what is wrong with the zone, or "".
+func Warning(f *federation.Follower) string {
+	warnings := []string{"the root zone has not been fetched yet"}
+	if z := f.Zone(); z != nil {
+		warnings = z.Warnings(time.Now())
+	}
+	return strings.Join(append(warnings, RefreshWarnings(f)...), "; ")
+}
+
+// RefreshWarnings returns what is wrong with the zone's sources, and with the server's own copy. It names no host or path.
+func RefreshWarnings(f *federation.Follower) []string {
+	warnings := sourceWarnings(f)
+	if err := f.CopyError(); err != nil {
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.CauseOrLog(err))
+	}
+	return warnings
+}
+
+// WithCause adds RefreshWarnings to err, which says that the zone is missing or has expired.
+func WithCause(f *federation.Follower, err error) error {
+	for _, warning := range RefreshWarnings(f) {
+		err = fmt.Errorf("%w; %s", err, warning)
+	}
+	return err
+}
+
+func sourceWarnings(f *federation.Follower) (warnings []string) {
+	errs := f.SourceErrors()
+	for i, err := range errs {
+		if err == nil {
+			continue
+		}
+
+		source := "the address"
+		if len(errs) > 1 {
+			source = fmt.Sprint("address ", i+1)
+		}
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.CauseOrLog(err))
+	}
+	return warnings
+}
+
+// Gauge is a metric with one value for each signed file of the zone, under the label role.
+type Gauge struct {
+	Name, Help string
+	of         func(federation.Role) float64
+}
+
+// The metrics of the zone.
+var (
+	ValidityLeft = Gauge{"dcann_zone_validity_left",
+		"Share of its validity that a file of the root zone has left; 0 without a zone.",
+		func(r federation.Role) float64 { return max(0, float64(time.Until(r.Expires))/float64(r.Validity)) }}
+	Version = Gauge{"dcann_zone_version", "Version of a file of the root zone.",
+		func(r federation.Role) float64 { return float64(r.Version) }}
+)
+
+// Each calls emit with each value and its role.
+func (g Gauge) Each(f *federation.Follower, emit func(value float64, role ...string)) {
+	zone := f.Zone()
+	if zone == nil {
+		emit(0, "timestamp")
+		return
+	}
+	for _, r := range zone.Roles {
+		emit(g.of(r), r.Name)
+	}
+}
+
+// Metrics returns all metrics of the zone.
+func Metrics(f *federation.Follower) prometheus.Collector {
+	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+		for _, g := range []Gauge{ValidityLeft, Version} {
+			desc := prometheus.NewDesc(g.Name, g.Help, []string{"role"}, nil)
+			g.Each(f, func(value float64, role ...string) {
+				ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, role...)
+			})
+		}
+	})
+}

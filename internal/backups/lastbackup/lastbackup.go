@@ -1,0 +1,87 @@
+// Package lastbackup keeps the time of a server's last good backup, for its metrics. It also tells the backup command
+// which store a backup is of (timeline.go).
+//
+// A server cannot tell whether the bytes that it sent have reached a disk. So the backup command reports back once it has
+// verified and stored them, and only that report counts.
+package lastbackup
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/durable"
+)
+
+// The name and the help text of the gauge whose value is Record.Seconds.
+const (
+	Metric = "dcann_backup_last_success_timestamp_seconds"
+	Help   = "When the last good backup of this server was finished; 0 if there was none."
+)
+
+// The same for the record of OpenChanges.
+const (
+	ChangesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
+	ChangesHelp   = "When this node's changes were last backed up; 0 if they never were."
+)
+
+// The same for the record of OpenJournal.
+const (
+	JournalMetric = "dcann_backup_journal_last_success_timestamp_seconds"
+	JournalHelp   = "When this gate's journal was last backed up; 0 if it never was."
+)
+
+// ReportPath follows the path of a server's backup route. The backup command posts its report there.
+const ReportPath = "/done"
+
+// Record is the time of the last good backup. It is safe for concurrent use.
+type Record struct {
+	path    string
+	seconds atomic.Int64
+}
+
+// Open reads the record in a data directory. A missing or damaged file counts as no backup, which raises an alert.
+func Open(data string) *Record { return open(filepath.Join(data, "last-backup")) }
+
+// OpenChanges is Open for the last backup of a registry's changes.
+func OpenChanges(data string) *Record { return open(filepath.Join(data, "last-changes")) }
+
+// OpenJournal is Open for the last backup of a gate's journal.
+func OpenJournal(data string) *Record { return open(filepath.Join(data, "last-journal")) }
+
+func open(path string) *Record {
+	r := &Record{path: path}
+
+	text, _ := os.ReadFile(r.path)
+	if last, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text))); err == nil {
+		r.seconds.Store(last.Unix())
+	}
+	return r
+}
+
+// Set records that a good backup was finished at t. The record survives a restart.
+func (r *Record) Set(t time.Time) error {
+	line := t.UTC().Format(time.RFC3339) + "\n"
+	if err := durable.Replace(r.path, []byte(line), 0o600); err != nil {
+		return fmt.Errorf("cannot record the time of the backup: %w", err)
+	}
+
+	r.seconds.Store(t.Unix())
+	return nil
+}
+
+// Seconds returns the Unix time of the last good backup, or 0. It does no I/O. A time in the future was recorded with a wrong
+// clock. It counts as no backup, because it would silence the alert.
+func (r *Record) Seconds() float64 {
+	seconds := r.seconds.Load()
+	if InFuture(time.Unix(seconds, 0), time.Now()) {
+		return 0
+	}
+	return float64(seconds)
+}
+
+// InFuture reports whether t is further ahead of now than good clocks differ.
+func InFuture(t, now time.Time) bool { return t.Sub(now) > 5*time.Minute }

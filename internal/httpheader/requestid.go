@@ -1,0 +1,44 @@
+// Package httpheader parses Retry-After, and defines the ID under which a request appears in a server's log. An ID that comes over the network is a
+// stranger's text, so servers and clients take only a valid one.
+package httpheader
+
+import "strings"
+
+// RequestID is the name of the header, in canonical form.
+const RequestID = "X-Request-Id"
+
+// RequestURN begins the member instance of a problem document. The ID follows.
+const RequestURN = "urn:request:"
+
+const maxRequestID = 64
+
+// ValidRequestID reports whether id has 1 to 64 characters of [A-Za-z0-9._-].
+func ValidRequestID(id string) bool {
+	if id == "" || len(id) > maxRequestID {
+		return false
+	}
+
+	for _, c := range []byte(id) {
+		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+		if !alphanumeric && c != '.' && c != '_' && c != '-' {
+			return false
+		}
+	}
+	return true
+}
+
+// RequestIDIn returns the ID in the headers of a request or a response, or "" if they have no valid one.
+func RequestIDIn(header map[string][]string) string {
+	if values := header[RequestID]; len(values) > 0 && ValidRequestID(values[0]) {
+		return values[0]
+	}
+	return ""
+}
+
+// RequestIDInURN returns the ID in the member instance of a problem document, or "" if it has no valid one.
+func RequestIDInURN(instance string) string {
+	if id, ok := strings.CutPrefix(instance, RequestURN); ok && ValidRequestID(id) {
+		return id
+	}
+	return ""
+}

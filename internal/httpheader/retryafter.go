@@ -1,0 +1,30 @@
+package httpheader
+
+import (
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file parses the header Retry-After (RFC 9110, section 10.2.3).
+
+// ParseRetryAfter returns the wait that a response asks for, or 0 if the header is missing, invalid or in the past. A date is compared with
+// the response's Date, because the two clocks may differ, and otherwise with now. Each caller sets its own upper limit.
+func ParseRetryAfter(h http.Header, now time.Time) time.Duration {
+	value := h.Get("Retry-After")
+	if strings.Trim(value, "0123456789") == "" {
+		seconds, _ := strconv.ParseInt(value, 10, 32) // an overflow gives the largest value
+		return time.Duration(seconds) * time.Second
+	}
+
+	until, err := http.ParseTime(value)
+	if err != nil {
+		return 0
+	}
+	if sent, err := http.ParseTime(h.Get("Date")); err == nil {
+		now = sent
+	}
+	return min(max(until.Sub(now), 0), math.MaxInt32*time.Second)
+}

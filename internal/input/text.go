@@ -1,0 +1,74 @@
+package input
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+
+	"github.com/dcann/dcann/internal/hostfs"
+)
+
+const (
+	// largeFile is the size in bytes above which a file can be refused unread. Reading a smaller one may find a better reason.
+	largeFile = 16 << 20
+
+	// maxSavedPerByte is how many bytes of a file can give one byte of text: CR LF in UTF-16 gives LF.
+	maxSavedPerByte = 4
+)
+
+// ReadFile is ReadAll for a file. The error is fs.ErrNotExist if there is none.
+func ReadFile(path string, limit int) ([]byte, error) {
+	f, err := hostfs.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+
+	if info, err := f.Stat(); err == nil && info.Size() > max(maxSavedPerByte*int64(limit), largeFile) {
+		return nil, tooLong(path, limit)
+	}
+	return NewReader(f).ReadAll(path, limit)
+}
+
+func tooLong(name string, limit int) error {
+	return fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+}
+
+// Text is ReadAll for the bytes of a file.
+func Text(saved []byte, name string) ([]byte, error) {
+	return NewReader(bytes.NewReader(saved)).ReadAll(name, 3*len(saved)) // a byte of Windows-1252 becomes up to three
+}
+
+// ReadAll returns the whole text, without blanks at the ends of its lines. A clean file comes back byte for byte. The
+// limit is in bytes of UTF-8. Errors begin with name.
+func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	if len(text) > limit {
+		return nil, tooLong(name, limit)
+	}
+
+	trimmed := text[:0]
+	for line := range bytes.Lines(text) {
+		content, ended := bytes.CutSuffix(line, []byte("\n"))
+		trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...)
+		if ended {
+			trimmed = append(trimmed, '\n')
+		}
+	}
+	return trimmed, nil
+}
+
+// PEM returns text without the indentation and the empty lines that PEM gets in a mail or in a configuration.
+func PEM(text []byte) (blocks []byte) {
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimSpace(PlainSpaces(line))
+		if len(line) > 0 {
+			blocks = append(blocks, line...)
+			blocks = append(blocks, '\n')
+		}
+	}
+	return blocks
+}

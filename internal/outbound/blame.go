@@ -1,0 +1,88 @@
+package outbound
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/dcann/dcann/internal/cause"
+)
+
+// This file tells a failure of DNS or of this machine's proxy from a failure of the server.
+
+// ProxyError is a failure of the proxy through which this machine connects.
+type ProxyError struct{ Err error }
+
+func (e ProxyError) Error() string { return e.Err.Error() }
+func (e ProxyError) Unwrap() error { return e.Err }
+
+// errTunnel marks a failure that may lie beyond the proxy, such as a server that is down.
+var errTunnel = cause.Errorf("%s", cause.PhraseNoTunnel)
+
+// ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
+var ErrProxyTimeout = fmt.Errorf("%w in time", errTunnel)
+
+// The results of Blame.
+var (
+	errBlameTunnel = cause.Errorf("the connection through %s", cause.PhraseProxyFailed)
+	errBlameProxy  = cause.Errorf("%s", cause.PhraseProxyFailed)
+	errBlameDNS    = errors.New("DNS has failed")
+)
+
+// Blame says what has failed a request before it reached its server, as in "DNS has failed". Otherwise it returns nil.
+func Blame(err error) error {
+	if errors.Is(err, errTunnel) {
+		return errBlameTunnel
+	}
+
+	_, refused := errors.AsType[ProxyError](err)
+	dial, _ := errors.AsType[*net.OpError](err)
+	if refused || dial != nil && dial.Op == "proxyconnect" {
+		return errBlameProxy
+	}
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return errBlameDNS
+	}
+	return nil
+}
+
+// CheckConnect returns an error if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
+func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, response *http.Response) error {
+	tripOf(ctx).tunnelled.Store(true)
+	if response.StatusCode/100 == 2 {
+		return nil
+	}
+	if response.StatusCode >= http.StatusInternalServerError {
+		return fmt.Errorf("%w to %s, and reports status %d", errTunnel, request.Host, response.StatusCode)
+	}
+	return ProxyError{cause.Errorf("%s %s with status %d", cause.PhraseProxyRefuses, request.Host, response.StatusCode)}
+}
+
+// Awaiting says what a dial waits for, until done is called. Under Failover, a request that times out meanwhile wraps onTimeout.
+func Awaiting(ctx context.Context, onTimeout error) (done func()) {
+	t := tripOf(ctx)
+	outer := t.awaiting.Swap(&onTimeout)
+	return func() { t.awaiting.Store(outer) }
+}
+
+// explain adds to a timeout what the trip was waiting for, unless that was the server.
+func (t *trip) explain(r *http.Request, err error) error {
+	if !timedOut(r) || t.connected.Load() != nil || Blame(err) != nil {
+		return err
+	}
+	if awaited := t.awaiting.Load(); awaited != nil {
+		return fmt.Errorf("%w (%w)", *awaited, err)
+	}
+
+	if t.failover.proxy == nil || t.tunnelled.Load() {
+		return err
+	}
+	if proxy, _ := t.failover.proxy(r); proxy != nil && strings.HasPrefix(proxy.Scheme, "http") {
+		return fmt.Errorf("%w (%w)", ErrProxyTimeout, err)
+	}
+	return err
+}

@@ -1,0 +1,91 @@
+package outbound
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// reachedBy makes a request, and returns its response and the address that has sent it. The response is nil after an error.
+func reachedBy(ctx context.Context, transport http.RoundTripper) (_ *http.Response, address string) {
+	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "https://example.com/", nil)
+	response, err := transport.RoundTrip(r)
+	if err != nil {
+		return nil, ""
+	}
+	response.Body.Close()
+	return response, tripOf(response.Request.Context()).address()
+}
+
+func TestCopyReplacesOnlySilentConnections(t *testing.T) {
+	for _, othersSucceed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			all, config := startReplicas(t, true)
+			transport := Failover(withoutProxy(config))
+			defer CloseIdle(transport)
+			_, first := reachedBy(t.Context(), transport)
+
+			ctx, cancel := context.WithCancel(WithCopies(t.Context()))
+			all[0].hangs.Store(true)
+			go reachedBy(ctx, transport)
+			time.Sleep(time.Second)
+			all[0].hangs.Store(false)
+			if othersSucceed {
+				reachedBy(t.Context(), transport)
+			}
+
+			if response, address := reachedBy(ctx, transport); response == nil || address == first {
+				t.Errorf("the copy has reached %q, want another address than the original", address)
+			}
+			cancel()
+			synctest.Wait()
+
+			_, later := reachedBy(t.Context(), transport)
+			if stayed := later == first; stayed != othersSucceed {
+				t.Errorf("other requests succeed: %t, but later ones stay at the first address: %t", othersSucceed, stayed)
+			}
+			if n := all[0].connections.Load() + all[1].connections.Load(); n != 2 {
+				t.Errorf("got %d connections, want one for the original, and one for the copy", n)
+			}
+		})
+	}
+}
+
+func TestRejectedResponseLeadsToAnotherAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, config := startReplicas(t, true)
+		transport := Failover(withoutProxy(config))
+		defer CloseIdle(transport)
+
+		response, first := reachedBy(t.Context(), transport)
+		Reject(response)
+		if response, next := reachedBy(t.Context(), transport); response == nil || next == first {
+			t.Errorf("the next request has reached %q, want another address than %s", next, first)
+		}
+	})
+}
+
+// The system waits 5 s for its first DNS server, which is also the dialer's timeout for addresses that others have chosen.
+func TestSlowDNSDoesNotUseUpDialTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		startReplicas(t, true)
+		quick := Lookup
+		Lookup = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+			if !timeutil.Sleep(ctx, 5100*time.Millisecond) {
+				return nil, ctx.Err()
+			}
+			return quick(ctx, r, host, port)
+		}
+
+		conn, err := Using(&net.Dialer{Timeout: 5 * time.Second})(t.Context(), "tcp", "example.com:443")
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn.Close()
+	})
+}

@@ -1,0 +1,198 @@
+// Package pebbledisk lets a Pebble store outlast a full or failing disk. It wraps Pebble's file system, and tracks its errors.
+// A node's state and an auditor's state both use it. Start reading at retry.go.
+package pebbledisk
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/cause"
+)
+
+// Disk tracks the errors of the store's disk. It is safe for concurrent use.
+type Disk struct {
+	fs     vfs.FS
+	dir    string
+	report func(error) // called when the disk begins to fail; never nil
+
+	readOnly bool // nothing may be written to dir, not even a probe
+
+	mu      sync.Mutex
+	err     error         // the latest write error; nil while the disk works
+	damage  error         // the first damaged file that a read found; never cleared
+	failing chan struct{} // closed when err is set, replaced when err is cleared
+	closed  chan struct{} // closed when the store closes; aborts all retries
+	waiting int           // number of operations that wait for space
+
+	failures uint64         // number of errors so far
+	probes   sync.WaitGroup // the goroutines of awaitRecovery
+}
+
+// owns reports whether a file or directory belongs to the store.
+func (d *Disk) owns(name string) bool {
+	rest, below := strings.CutPrefix(name, d.dir)
+	return below && (rest == "" || os.IsPathSeparator(rest[0]))
+}
+
+// retryInterval is the interval between retries on a full disk, and the delay before any other error is returned.
+const retryInterval = 200 * time.Millisecond
+
+// New returns the Disk of the store in dir. It calls report, which must not block, whenever the disk begins to fail.
+func New(fs vfs.FS, dir string, readOnly bool, report func(error)) *Disk {
+	return &Disk{fs: fs, dir: dir, readOnly: readOnly, report: report, failing: make(chan struct{}), closed: make(chan struct{})}
+}
+
+// Configure sets the file system and the event listener of the store's options.
+func (d *Disk) Configure(o *pebble.Options) {
+	o.FS = tableBufferFS{FS: &retryFS{FS: d.fs, disk: d}, closing: d.closed}
+	o.EventListener = &pebble.EventListener{
+		BackgroundError: func(err error) {
+			if !errors.Is(err, errClosing) {
+				d.fail(PlainError(err))
+			}
+		},
+		DataCorruption: func(i pebble.DataCorruptionInfo) {
+			d.recordDamage(cause.Errorf("the state's file %s %s: %v", i.Path, cause.PhraseDamaged, PlainError(i.Details)))
+		},
+		FlushEnd: func(i pebble.FlushInfo) {
+			if i.Err == nil {
+				d.succeeded()
+			}
+		},
+	}
+}
+
+// Damage returns an error that names the first file that a read has found damaged, or nil.
+func (d *Disk) Damage() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.damage
+}
+
+// State returns the current error, and a channel that is closed as soon as there is an error.
+func (d *Disk) State() (failing <-chan struct{}, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.failing, d.err
+}
+
+// fail records a write error. It reports only the first error after a healthy period.
+func (d *Disk) fail(err error) {
+	d.mu.Lock()
+	first := d.err == nil
+	d.err = err
+	d.failures++
+	if first {
+		close(d.failing)
+		d.startProbing()
+	}
+	d.mu.Unlock()
+
+	if first {
+		d.report(err)
+	}
+}
+
+// recordDamage records that a read found a damaged file.
+func (d *Disk) recordDamage(err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.damage == nil {
+		d.damage = err
+	}
+}
+
+// succeeded clears the error, unless an operation still waits for space. It is called after each flush that
+// succeeds, and after an operation that had to wait for space.
+func (d *Disk) succeeded() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.clearError()
+}
+
+// clearError does the work of succeeded. The caller holds d.mu.
+func (d *Disk) clearError() {
+	if d.err != nil && d.waiting == 0 {
+		d.err = nil
+		d.failing = make(chan struct{})
+	}
+}
+
+// Close aborts all retries, and waits for the probes.
+func (d *Disk) Close() {
+	d.mu.Lock()
+	if !d.isClosed() {
+		close(d.closed)
+	}
+	d.mu.Unlock()
+
+	d.probes.Wait()
+}
+
+func (d *Disk) isClosed() bool {
+	select {
+	case <-d.closed:
+		return true
+	default:
+		return false
+	}
+}
+
+// pause waits for retryInterval. It returns false if the store is being closed.
+func (d *Disk) pause() bool {
+	t := time.NewTimer(retryInterval)
+	defer t.Stop()
+	select {
+	case <-d.closed:
+		return false
+	case <-t.C:
+		return true
+	}
+}
+
+// do runs op, and retries it while the disk is full. It records every error except os.ErrExist and os.ErrNotExist.
+func (d *Disk) do(op func() error) error {
+	err := op()
+	if err == nil || errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
+		return err
+	}
+
+	d.fail(err)
+	if !errors.Is(err, syscall.ENOSPC) {
+		d.pause()
+		return err
+	}
+
+	d.addWaiting(1)
+	for errors.Is(err, syscall.ENOSPC) && d.pause() {
+		err = op()
+	}
+	d.addWaiting(-1)
+	if err == nil {
+		d.succeeded()
+	}
+	return err
+}
+
+// once runs op without retrying. It records an error, and returns it after a delay.
+func (d *Disk) once(op func() error) error {
+	err := op()
+	if err != nil {
+		d.fail(err)
+		d.pause()
+	}
+	return err
+}
+
+func (d *Disk) addWaiting(n int) {
+	d.mu.Lock()
+	d.waiting += n
+	d.mu.Unlock()
+}

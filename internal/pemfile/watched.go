@@ -1,0 +1,92 @@
+package pemfile
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/errtext"
+)
+
+// checkEvery is how often a Watched that is in use looks at its file.
+const checkEvery = time.Second
+
+// Watched is a value that is loaded from a file, and again when that has changed. If the new content is unusable, the last
+// good value stays. It needs no goroutine, and is safe for concurrent use.
+type Watched[T any] struct {
+	path    string // empty if the file cannot be read twice
+	load    func() (T, error)
+	current atomic.Pointer[loaded[T]]
+
+	checking sync.Mutex // guards stamps; nobody waits for it
+	stamps   Stamps
+}
+
+type loaded[T any] struct {
+	value   T
+	err     error
+	checked time.Time
+}
+
+// Watch calls load, which reads the file at path, and returns its error. A pipe is read only once.
+func Watch[T any](path string, load func() (T, error)) (*Watched[T], error) {
+	w := &Watched[T]{load: load}
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+		w.path = path
+		_, _ = w.stamps.Changed(path) // before load, so that no change is missed; load reports an unreadable file
+	}
+
+	value, err := load()
+	if err != nil {
+		return nil, err
+	}
+	w.current.Store(&loaded[T]{value: value, checked: time.Now()})
+	return w, nil
+}
+
+// Value returns the last good value.
+func (w *Watched[T]) Value() T { return w.refresh().value }
+
+// Warnings says if the file is unusable now. setting is the setting that names the file. w may be nil.
+func (w *Watched[T]) Warnings(setting string) []string {
+	if w == nil {
+		return nil
+	}
+	err := w.refresh().err
+	if err == nil {
+		return nil
+	}
+
+	// Strangers may see the warning, so it has neither the path nor the content.
+	why := cmp.Or(errtext.Cause(err), "its content is invalid, as dcann config check explains")
+	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s", setting, why)}
+}
+
+func (w *Watched[T]) refresh() *loaded[T] {
+	last := w.current.Load()
+	if w.path == "" || time.Since(last.checked) < checkEvery {
+		return last
+	}
+	if !w.checking.TryLock() {
+		return last
+	}
+	defer w.checking.Unlock()
+
+	next := *w.current.Load()
+	changed, err := w.stamps.Changed(w.path)
+	if err == nil && (changed || next.err != nil) {
+		var value T
+		value, err = w.load()
+		if err == nil {
+			next.value = value
+		}
+	}
+
+	next.err = err
+	next.checked = time.Now()
+	w.current.Store(&next)
+	return &next
+}

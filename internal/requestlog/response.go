@@ -1,0 +1,125 @@
+package requestlog
+
+import (
+	"crypto/rand"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/httpheader"
+)
+
+// response is the http.ResponseWriter that a handler gets. It notices when the headers are written.
+type response struct {
+	http.ResponseWriter
+	handler *handler
+	request *http.Request
+	body    *timedBody // nil without a body
+	began   time.Duration
+	begun   bool
+	id      string // empty until it is needed
+
+	// What the handler has noted.
+	route        string
+	reason       string
+	claimed      bool
+	skipped      bool
+	slowExpected bool
+	isPlanned    func() bool // may be nil
+}
+
+// find returns the response that w is or wraps, or nil.
+func find(w http.ResponseWriter) *response {
+	for {
+		switch outer := w.(type) {
+		case *response:
+			return outer
+		case interface{ Unwrap() http.ResponseWriter }:
+			w = outer.Unwrap()
+		default:
+			return nil
+		}
+	}
+}
+
+// requestID returns the client's ID if it is valid, and otherwise a random one.
+func (res *response) requestID() string {
+	if res.id == "" {
+		res.id = httpheader.RequestIDIn(res.request.Header)
+	}
+	if res.id == "" {
+		res.id = rand.Text()
+	}
+	return res.id
+}
+
+// begin runs before the headers are written. It sets the ID only now, because handlers clear the headers after an error.
+func (res *response) begin(status int) {
+	if res.begun || status < http.StatusOK {
+		return
+	}
+	res.begun = true
+
+	res.handler.report(res, status)
+	if status >= http.StatusInternalServerError || res.id != "" || httpheader.RequestIDIn(res.request.Header) != "" {
+		res.Header()[httpheader.RequestID] = []string{res.requestID()}
+	}
+}
+
+func (res *response) Unwrap() http.ResponseWriter { return res.ResponseWriter }
+
+func (res *response) WriteHeader(status int) {
+	res.begin(status)
+	res.ResponseWriter.WriteHeader(status)
+}
+
+func (res *response) Write(p []byte) (int, error) {
+	res.begin(http.StatusOK)
+	return res.ResponseWriter.Write(p)
+}
+
+// ReadFrom keeps sendfile(2) working.
+func (res *response) ReadFrom(r io.Reader) (int64, error) {
+	res.begin(http.StatusOK)
+	return io.Copy(res.ResponseWriter, r)
+}
+
+// FlushError is for http.ResponseController.
+func (res *response) FlushError() error {
+	res.begin(http.StatusOK)
+	return http.NewResponseController(res.ResponseWriter).Flush()
+}
+
+// Flush implements http.Flusher, which has no error.
+func (res *response) Flush() { _ = res.FlushError() }
+
+// duration returns how long the request has taken so far, without the waits for its body.
+func (res *response) duration() time.Duration {
+	took := res.handler.now() - res.began
+	if res.body != nil {
+		took -= time.Duration(res.body.waited.Load())
+	}
+	return took
+}
+
+// timeBody replaces the request by a copy with a timedBody. The server must keep the original: it checks the type of its body.
+func (res *response) timeBody() {
+	res.body = &timedBody{ReadCloser: res.request.Body}
+	request := *res.request
+	request.Body = res.body
+	res.request = &request
+}
+
+// timedBody measures how long a handler waits for the client's upload. Any goroutine may read it.
+type timedBody struct {
+	io.ReadCloser
+	waited atomic.Int64
+}
+
+func (b *timedBody) Read(p []byte) (int, error) {
+	began := time.Now()
+	n, err := b.ReadCloser.Read(p)
+	b.waited.Add(int64(time.Since(began)))
+	return n, err
+}

@@ -1,0 +1,154 @@
+// Package s3 is what a gate's files and all backups share of an S3 bucket: its address, credentials, connections, the causes
+// of refusals, and multipart uploads.
+//
+// Start with Connect.
+package s3
+
+import (
+	"cmp"
+	"crypto/x509"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/pemfile"
+)
+
+// Options say how to reach a server. The variables of AWS's tools stand in for empty fields.
+type Options struct {
+	Endpoint            string
+	Region              string
+	CredentialsFile     string // in the format of ~/.aws/credentials; no other source is tried then
+	InstanceCredentials bool   // as a last resort, ask the cloud's metadata service
+	CAFile              string // with the authorities of the server's certificate, in place of the system's
+	Proxy               string // a URL, in place of HTTPS_PROXY and HTTP_PROXY
+	SingleTry           bool   // the client repeats no request, because its caller does
+
+	// Messages name the settings Setting-region, Setting-endpoint and so on, and the keys of Owner.
+	Setting, Owner string
+}
+
+// Client is the client of one server, with connections of its own. It is safe for concurrent use.
+type Client struct {
+	minio.Core
+	Transport *http.Transport
+	Region    string // empty if the client finds it
+
+	options     Options
+	failover    http.RoundTripper // wraps Transport
+	credentials *credentials.Credentials
+	usesRole    bool
+}
+
+// IsURL tells the address of a bucket, also a mistyped one, from a path.
+func IsURL(location string) bool {
+	return strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "s3:")
+}
+
+// ParseLocation splits s3://BUCKET/PREFIX. The prefix may be empty, and has no slash at either end.
+func ParseLocation(location string) (bucket, prefix string, _ error) {
+	u, err := url.Parse(strings.TrimSpace(location))
+	valid := err == nil && u.Scheme == "s3" && isPlainURL(u)
+	if !valid || u.Port() != "" {
+		return "", "", SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
+			"without credentials, server or parameters")
+	}
+	return u.Host, path.Clean("/" + u.Path)[1:], nil
+}
+
+// ParseEndpoint checks the URL of a server.
+func ParseEndpoint(address string) (*url.URL, error) {
+	endpoint, err := url.Parse(strings.TrimSpace(address))
+	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
+	if !isHTTP || !isPlainURL(endpoint) || len(endpoint.Path) > 1 {
+		return nil, SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
+	}
+	return endpoint, nil
+}
+
+// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: if the secret in
+// KEY:SECRET@HOST contains a slash, the URL parser takes everything from that slash on for the path.
+func isPlainURL(u *url.URL) bool {
+	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
+	hasExtras := u.RawQuery != "" || u.Fragment != ""
+	return u.Host != "" && !hasCredentials && !hasExtras
+}
+
+// Connect finds the credentials, and returns a client. It sends no request to the server. If the agent of a cloud role is only
+// unavailable, Connect succeeds, and the client's requests fail until the agent is back.
+func Connect(o Options) (*Client, error) {
+	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+	endpoint, err := ParseEndpoint(cmp.Or(given, "https://s3.amazonaws.com"))
+	if err != nil {
+		return nil, err
+	}
+
+	c := &Client{options: o}
+	if err := c.findCredentials(); err != nil {
+		return nil, err
+	}
+	c.Transport, err = NewTransport(o)
+	if err != nil {
+		return nil, err
+	}
+	c.failover = outbound.Failover(c.Transport)
+
+	tries := 4
+	if o.SingleTry {
+		tries = 1
+	}
+	c.Region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	c.Core.Client, err = minio.New(endpoint.Host, &minio.Options{
+		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: checkedNotFound{c.failover},
+		MaxRetries: tries, Region: c.Region,
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	// By default, minio-go replaces each endpoint of Amazon by the dual-stack one, which a firewall may not allow.
+	c.SetS3EnableDualstack(given == "" || strings.Contains(endpoint.Host, ".dualstack."))
+	return c, nil
+}
+
+// NewTransport reads the file of authorities, and returns a transport for a server.
+func NewTransport(o Options) (*http.Transport, error) {
+	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
+	t := outbound.New(nil)
+	t.ForceAttemptHTTP2 = false
+	t.DisableCompression = true
+	t.MaxIdleConnsPerHost = 256
+	t.ResponseHeaderTimeout = time.Minute
+
+	if o.CAFile != "" {
+		text, err := pemfile.Read(o.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("%s-ca: %w", o.Setting, err)
+		}
+		t.TLSClientConfig.RootCAs = x509.NewCertPool()
+		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s-ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----",
+				o.Setting, o.CAFile)
+		}
+	}
+
+	if o.Proxy != "" {
+		proxy, err := url.Parse(strings.TrimSpace(o.Proxy))
+		if err != nil || proxy.Host == "" { // the parser's text may quote a password
+			return nil, fmt.Errorf("%s-proxy is no URL: write it as http://HOST:PORT", o.Setting)
+		}
+		t.Proxy = http.ProxyURL(proxy)
+	}
+	return t, nil
+}
+
+// CloseIdle closes the idle connections.
+func (c *Client) CloseIdle() { outbound.CloseIdle(c.failover) }

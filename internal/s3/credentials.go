@@ -1,0 +1,68 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/internal/errtext"
+)
+
+// findCredentials chooses the source of keys: the environment or a file, or else the cloud role if the options allow that.
+func (c *Client) findCredentials() error {
+	sources := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
+	if file := c.options.CredentialsFile; file != "" {
+		sources = []credentials.Provider{&credentials.FileAWSCredentials{Filename: file}}
+	}
+	c.credentials = credentials.NewChainCredentials(sources)
+
+	missing := c.checkCredentials()
+	if missing == nil || !c.options.InstanceCredentials || c.options.CredentialsFile != "" {
+		return missing
+	}
+
+	// The role is not part of the chain, which would discard its errors and send anonymous requests.
+	c.credentials = credentials.New(newRole())
+	c.usesRole = true
+
+	// Nothing can cancel this wait. If the environment names an agent, its silence is an outage, which the first request reports.
+	ctx := context.Background()
+	if isAgentNamed() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Second)
+		defer cancel()
+	}
+
+	_, err := c.credentials.GetWithContext(&credentials.CredContext{Context: ctx})
+	if err != nil && !IsUnavailable(err) {
+		return fmt.Errorf("%w. Without a role, %w", err, missing)
+	}
+	return nil
+}
+
+// checkCredentials returns an error if no source has keys now. The client then sends anonymous requests.
+func (c *Client) checkCredentials() error {
+	if found, err := c.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
+		return nil
+	}
+
+	file := &credentials.FileAWSCredentials{Filename: c.options.CredentialsFile}
+	if file.Filename == "" && os.Getenv("AWS_SHARED_CREDENTIALS_FILE") == "" {
+		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	}
+
+	// The chain of sources discards their errors. The parser's own text may quote a key.
+	_, err := file.RetrieveWithCredContext(nil)
+	reason := cmp.Or(errtext.Cause(err), "it has no keys for the profile")
+	if file.Filename != "" {
+		return fmt.Errorf("%s-credentials %s: %s: expected a file in UTF-8 that this user can read, with the lines [default], "+
+			"aws_access_key_id = … and aws_secret_access_key = …", c.options.Setting, file.Filename, reason)
+	}
+	return fmt.Errorf("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "+
+		"or check AWS_SHARED_CREDENTIALS_FILE: %s", reason)
+}

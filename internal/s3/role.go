@@ -1,0 +1,200 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/internal/outbound"
+)
+
+const (
+	// agentTimeout limits one fetch of a role's keys. It leaves time for a second DNS server, which resolvers try after 5 s.
+	agentTimeout = 10 * time.Second
+
+	// agentPause is the least time between two fetches.
+	agentPause = time.Second
+
+	// renewalWait is how long a request that has valid keys waits for newer ones.
+	renewalWait = time.Second
+)
+
+// role provides the temporary keys of a cloud role. They come from an agent: the metadata service of a machine, the agent of a
+// container, or a token service. If a renewal fails, role keeps the old keys until they expire. It is safe for concurrent use.
+type role struct {
+	client *http.Client
+
+	mu      sync.Mutex
+	keys    credentials.Value
+	renewAt time.Time // by the wall clock, like the keys' expiry
+	fetched time.Time // when the last fetch ended
+	err     error     // of the last fetch
+
+	fetch     chan struct{} // closed when the running fetch ends; nil if there is none
+	waitUntil time.Time     // when callers with valid keys stop waiting for that fetch
+}
+
+// roleError says why a cloud role has no keys.
+type roleError struct {
+	cause     string
+	temporary bool
+}
+
+func (e roleError) Error() string {
+	return "the credentials agent of the cloud role has issued no keys: " + e.cause
+}
+
+func newRole() *role {
+	t := outbound.New(nil)
+	t.DisableKeepAlives = true // keys last for an hour or more
+	return &role{client: &http.Client{Transport: agentTransport{t}}}
+}
+
+// IsExpired is always true, so that the S3 client asks for the keys before each request, and sees a renewal at once.
+func (r *role) IsExpired() bool { return true }
+
+// Retrieve implements credentials.Provider.
+func (r *role) Retrieve() (credentials.Value, error) { return r.RetrieveWithCredContext(nil) }
+
+// RetrieveWithCredContext returns the keys, and renews them if that is due.
+func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credentials.Value, error) {
+	ctx := context.Background()
+	if caller != nil && caller.Context != nil {
+		ctx = caller.Context
+	}
+
+	if fetch, timeout := r.renewIfDue(); fetch != nil {
+		select {
+		case <-fetch:
+		case <-timeout:
+		case <-ctx.Done():
+			return credentials.Value{}, ctx.Err()
+		}
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.err != nil && !r.hasValidKeys() {
+		return credentials.Value{}, r.err
+	}
+	return r.keys, nil
+}
+
+// renewIfDue returns the fetch that the caller must wait for, or nil. If the keys are valid, it also returns a timeout for that wait.
+// Once the agent has failed, callers use valid keys without waiting. A fetch outlives its callers by at most agentTimeout.
+func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	due := time.Now().After(r.renewAt) && time.Since(r.fetched) >= agentPause
+	if due && r.fetch == nil {
+		r.fetch = make(chan struct{})
+		r.waitUntil = time.Now().Add(renewalWait)
+		go r.renew()
+	}
+
+	switch {
+	case r.fetch == nil:
+		return nil, nil
+	case r.err != nil && r.hasValidKeys():
+		return nil, nil
+	case r.keys.Expiration.After(time.Now().Add(renewalWait)):
+		return r.fetch, time.After(time.Until(r.waitUntil))
+	}
+	return r.fetch, nil
+}
+
+// hasValidKeys needs r.mu.
+func (r *role) hasValidKeys() bool { return time.Now().Before(r.keys.Expiration) }
+
+func (r *role) renew() {
+	keys, err := r.askAgent()
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	close(r.fetch)
+	r.fetch = nil
+	r.fetched = time.Now()
+
+	if err != nil {
+		hadKeys := r.keys.AccessKeyID != ""
+		r.err = roleError{cause: describeAgentError(err), temporary: hadKeys || isAgentOutage(err)}
+		return
+	}
+
+	r.keys = keys
+	r.err = nil
+	r.renewAt = keys.Expiration.Add(-time.Until(keys.Expiration) / 5)
+}
+
+func (r *role) askAgent() (credentials.Value, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), agentTimeout)
+	defer cancel()
+
+	agent := &credentials.IAM{Client: r.client}
+	keys, err := agent.RetrieveWithCredContext(&credentials.CredContext{Client: r.client, Context: ctx})
+	if err == nil && (keys.AccessKeyID == "" || keys.SecretAccessKey == "") {
+		err = errors.New("its response has none")
+	}
+	return keys, err
+}
+
+// isAgentOutage reports whether an agent that has never issued keys may do so later. A machine outside a cloud cannot reach a
+// metadata service either. So a failure to connect is an outage only if the environment names the agent.
+func isAgentOutage(err error) bool {
+	if _, busy := errors.AsType[agentStatusError](err); busy {
+		return true
+	}
+
+	_, unanswered := errors.AsType[*url.Error](err)
+	if !unanswered && !errors.Is(err, context.DeadlineExceeded) {
+		return false
+	}
+	return isAgentNamed()
+}
+
+func isAgentNamed() bool {
+	return os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "" || os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "" ||
+		os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != ""
+}
+
+// describeAgentError omits the agent's URL, whose path can be a secret.
+func describeAgentError(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Sprintf("it has not responded within %s", agentTimeout)
+	}
+	if failure, ok := errors.AsType[*url.Error](err); ok {
+		err = failure.Err
+	}
+	return fmt.Sprintf("%.300s", err)
+}
+
+// agentStatusError is the status of an agent that cannot serve now.
+type agentStatusError int
+
+func (e agentStatusError) Error() string {
+	return fmt.Sprintf("%d %s", int(e), http.StatusText(int(e)))
+}
+
+// agentTransport turns such a status into an agentStatusError, because minio-go reports it only as text.
+type agentTransport struct{ next http.RoundTripper }
+
+func (t agentTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := t.next.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+
+	if response.StatusCode >= 500 || response.StatusCode == http.StatusTooManyRequests {
+		response.Body.Close()
+		return nil, agentStatusError(response.StatusCode)
+	}
+	return response, nil
+}

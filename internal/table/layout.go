@@ -1,0 +1,273 @@
+package table
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/dcann/dcann/internal/input"
+)
+
+// sampler has the beginning of a file.
+type sampler struct {
+	text  []byte
+	whole bool // the file has no more
+}
+
+// rows returns the complete rows of the beginning, up to the first that is broken.
+func (s sampler) rows(separator string) (all []Row, broken error) {
+	text := s.text
+	if !s.whole {
+		text = text[:bytes.LastIndexByte(text, '\n')+1]
+	}
+
+	r := rows{in: bufio.NewReader(bytes.NewReader(text)), separator: separator}
+	for {
+		row, err := r.next()
+		if err == io.EOF || err != nil && !s.whole { // a quote may be closed after the beginning
+			return all, nil
+		}
+		if err != nil {
+			return all, err
+		}
+		all = append(all, row)
+	}
+}
+
+// separator returns the separator that gives most rows a cell of the column key. Without any such cell, it is the
+// one that splits most rows. It is empty for a list.
+func (s sampler) separator(key Column) string {
+	var best, widest string
+	var mostHeld, mostCells int
+	for _, separator := range []string{",", ";", "\t", "|", " "} {
+		sample, _ := s.rows(separator)
+		var held, alone, split, cells int
+		for _, row := range sample {
+			holds := slices.ContainsFunc(row.Cells, key.Holds)
+			switch {
+			case holds && len(row.Cells) > 1:
+				held++
+			case holds:
+				alone++
+			}
+			if len(row.Cells) > 1 {
+				split++
+				cells += len(row.Cells)
+			}
+		}
+
+		holdsMore := held >= alone && held > mostHeld
+		allowed := separator != " " || best == ""
+		if slices.ContainsFunc(sample, Row.several) && holdsMore && allowed {
+			best = separator
+			mostHeld = held
+		}
+		splitsMore := 2*split > len(sample) && cells > mostCells
+		if separator != " " && held+alone == 0 && splitsMore {
+			widest = separator
+			mostCells = cells
+		}
+	}
+	return cmp.Or(best, widest)
+}
+
+// locate finds the column key and the header. Content counts for more than names: "passport" may be a travel document.
+func locate(sample []Row, key Column, list bool) (column int, header Row, err error) {
+	if len(sample) == 0 {
+		return 0, Row{}, nil
+	}
+
+	held := key.heldIn(sample)
+	above := func(column int) []Row {
+		if first, ok := held[column]; ok {
+			return sample[:first+1]
+		}
+		return sample
+	}
+	if key.Told != "" {
+		column, header, err = key.told(sample)
+		if err == nil && header.Cells == nil {
+			header = key.header(above(column), column, list)
+		}
+		return column, header, err
+	}
+	if list {
+		return 0, key.header(above(0), 0, true), nil
+	}
+
+	headers := map[int]Row{}
+	for column := range held {
+		headers[column] = key.header(above(column), column, false)
+	}
+	for i := 0; len(headers) == 0 && i < len(sample); i++ {
+		for column := range sample[i].Cells {
+			if sample[i].filled() > 1 && key.rank(sample[i].Cell(column)) < len(key.Names) {
+				headers[column] = sample[i]
+			}
+		}
+	}
+
+	if len(headers) == 0 {
+		return 0, Row{}, fmt.Errorf("no column has %s up to line %d: choose the column with %s",
+			key.What, sample[len(sample)-1].Line, key.Flag)
+	}
+	column, err = key.choose(headers)
+	return column, headers[column], err
+}
+
+// heldIn returns the columns that have such content, each with the index of its first row that has.
+func (c Column) heldIn(sample []Row) map[int]int {
+	first := map[int]int{}
+	for i, row := range sample {
+		for column := range row.Cells {
+			if _, known := first[column]; !known && c.Holds(row.Cell(column)) {
+				first[column] = i
+			}
+		}
+	}
+	return first
+}
+
+var number = regexp.MustCompile(`^-?[\d.,]*\d[\d.,]*$`)
+
+// genericID has the word that may head a list, but does not tell one column of a table from another.
+var genericID = Column{Names: []string{"id"}}
+
+// header returns the header among rows, of which the last may be the first with content in the column. A row with a
+// wrong value must not pass for a header, or it would get no answer. So the header of a list must have a known name.
+func (c Column) header(rows []Row, column int, list bool) (best Row) {
+	data := rows[len(rows)-1]
+	named := func(r Row) bool { return c.rank(r.Cell(column)) < len(c.Names) }
+	for _, row := range rows {
+		cell := row.Cell(column)
+		numbers := false
+		for i := range row.Cells {
+			if number.MatchString(row.Cell(i)) && number.MatchString(data.Cell(i)) {
+				numbers = true
+			}
+		}
+
+		firstTitle := best.Cells == nil && !row.several()
+		wider := cell != "" && row.extent() > best.extent()
+		switch {
+		case c.Holds(cell), strings.Count(cell, ":") > 1: // a value, or what is left of one
+		case list:
+			isHeading := named(row) || genericID.rank(cell) == 0
+			if isHeading && len(cell) < 50 { // a longer cell is a damaged identifier
+				best = row
+			}
+		case numbers && (best.several() || !named(row)): // a header has words above numbers
+		case !best.several() && (cell != "" || firstTitle):
+			if row.several() || named(row) || best.Cells == nil {
+				best = row
+			}
+		case wider && (named(row) || !named(best)):
+			best = row // the earlier one is a title of several cells
+		}
+	}
+
+	if best.filled() == 1 && !list && !named(best) { // a title, and no header
+		return Row{Line: best.Line}
+	}
+	return best
+}
+
+// rank returns the index of the best of Names that is a word of header, or len(Names).
+func (c Column) rank(header string) int {
+	var words []string
+	for _, word := range noLetters.Split(camel.ReplaceAllString(header, "$1 $2"), -1) {
+		words = append(words, strings.ToLower(word))
+	}
+	if at := slices.IndexFunc(c.Names, func(name string) bool { return slices.Contains(words, name) }); at >= 0 {
+		return at
+	}
+	return len(c.Names)
+}
+
+var (
+	camel     = regexp.MustCompile(`(\p{Ll})(\p{Lu})`)
+	noLetters = regexp.MustCompile(`\PL+`)
+)
+
+// choose returns the only column of headers, or the only one with the best name.
+func (c Column) choose(headers map[int]Row) (int, error) {
+	rank := func(column int) int { return c.rank(headers[column].Cell(column)) }
+	columns := slices.Sorted(maps.Keys(headers))
+	best := slices.MinFunc(columns, func(x, y int) int { return rank(x) - rank(y) })
+
+	var equal []string
+	for _, column := range columns {
+		if rank(column) == rank(best) {
+			equal = append(equal, Describe(headers[column], column))
+		}
+	}
+	if len(equal) > 1 {
+		return 0, fmt.Errorf("cannot tell which column holds %s: the candidates are %s. Choose one with %s",
+			c.What, some(equal), c.Flag)
+	}
+	return best, nil
+}
+
+// told returns the column that the user has named, with its header if that is how.
+func (c Column) told(sample []Row) (column int, header Row, err error) {
+	told := input.Trim(c.Told)
+	byName := !number.MatchString(told) && !isLetter(told)
+	var widest Row
+	for _, row := range sample {
+		is := func(cell string) bool { return strings.EqualFold(input.Trim(cell), told) }
+		at := slices.IndexFunc(row.Cells, is)
+		if byName && at >= 0 && header.filled() < 2 {
+			column = at
+			header = row
+			if slices.ContainsFunc(row.Cells[at+1:], is) {
+				return 0, Row{}, fmt.Errorf("%s %q: several columns have this name: give the number of one", c.Flag, c.Told)
+			}
+		}
+		if row.filled() > widest.filled() {
+			widest = row
+		}
+	}
+
+	if header.Cells != nil {
+		return column, header, nil
+	}
+	n, _ := strconv.Atoi(told)
+	if isLetter(told) {
+		n = int(unicode.ToUpper(rune(told[0]))-'A') + 1
+	}
+	if n < 1 || !slices.ContainsFunc(sample, func(r Row) bool { return n <= len(r.Cells) }) {
+		var columns []string
+		for i := range widest.Cells {
+			columns = append(columns, Describe(widest, i))
+		}
+		return 0, Row{}, fmt.Errorf("%s %q: there is no such column: expected one of %s", c.Flag, c.Told, some(columns))
+	}
+	return n - 1, Row{}, nil
+}
+
+func isLetter(s string) bool { return len(s) == 1 && unicode.IsLetter(rune(s[0])) }
+
+// Describe returns the number of a column, from 1, and its name if the header has one.
+func Describe(header Row, column int) string {
+	if name := header.Cell(column); name != "" {
+		return fmt.Sprintf("%d (%.40s)", column+1, name)
+	}
+	return strconv.Itoa(column + 1)
+}
+
+// some joins the first few of a list.
+func some(list []string) string {
+	const few = 12
+	if len(list) > few {
+		list = append(list[:few:few], "…")
+	}
+	return strings.Join(list, ", ")
+}

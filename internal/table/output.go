@@ -1,0 +1,210 @@
+package table
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"io/fs"
+	"os"
+	"runtime"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/gofrs/flock"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/outfile"
+)
+
+// Output is the file with the results for the rows of a table. It appears only when it is whole. Until then the
+// results are in PATH.partial, and PATH.resume says how far they go, so that a later run goes on from there.
+type Output struct {
+	Progress
+
+	// Discarded says why the results of an earlier run were thrown away. It is empty if none were.
+	Discarded string
+
+	path string
+	lock *flock.Flock
+	file *os.File
+	sum  hash.Hash
+}
+
+// Progress is the content of PATH.resume.
+type Progress struct {
+	V      int            `json:"v"`
+	Began  time.Time      `json:"began"`
+	Saved  time.Time      `json:"saved"`  // when the last result was added; absent before 0.15.0
+	Rows   int            `json:"rows"`   // that have a result
+	Sum    []byte         `json:"sum"`    // of the task and these rows
+	Bytes  int64          `json:"bytes"`  // of their results
+	Counts map[string]int `json:"counts"` // the caller's
+}
+
+const progressVersion = 1
+
+// maxPause is how long after its last result a run can be resumed. It is well below a day, so that a nightly job
+// does not deliver the answers of the night before.
+const maxPause = 6 * time.Hour
+
+// Create opens the output at path. task describes all that the results depend on, apart from the rows. If an earlier
+// run has results, Create takes their rows from next, and checks that task and rows are the same. If they are not,
+// or the results are old, it sets Discarded, and the caller must begin again with the first row.
+func Create(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	}
+
+	lock := flock.New(path+lockSuffix(), flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
+		return nil, fmt.Errorf("another dcann is writing %s", path)
+	}
+
+	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
+	var err error
+	if o.file, err = os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+		return nil, errors.Join(err, o.unlock())
+	}
+	if err := o.resume(task, next); err != nil {
+		return nil, errors.Join(err, o.file.Close(), o.unlock())
+	}
+	return o, nil
+}
+
+// lockSuffix names the file that is locked. Windows lets nobody else write or rename a locked file.
+func lockSuffix() string {
+	if runtime.GOOS == "windows" {
+		return ".lock"
+	}
+	return ".partial"
+}
+
+func (o *Output) unlock() error {
+	err := o.lock.Close()
+	if o.lock.Path() != o.path+".partial" {
+		_ = hostfs.Remove(o.lock.Path()) // fails if the next run has it open
+	}
+	return err
+}
+
+func (o *Output) resume(task string, next func() (Row, error)) error {
+	size, err := o.file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+
+	o.resetSum(task)
+	text, err := hostfs.ReadFile(o.path + ".resume")
+	if err == nil && size > 0 {
+		o.Discarded, err = o.skip(text, size, next)
+		if err != nil {
+			return err
+		}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	if o.Rows == 0 {
+		o.resetSum(task)
+		if err := hostfs.Remove(o.path + ".resume"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+
+	if _, err := o.file.Seek(o.Bytes, io.SeekStart); err != nil {
+		return err
+	}
+	return o.file.Truncate(o.Bytes)
+}
+
+// skip reads the progress of an earlier run, and the rows that it has results for. It takes that progress over, or
+// returns the reason not to.
+func (o *Output) skip(text []byte, size int64, next func() (Row, error)) (reason string, _ error) {
+	if err := formatversion.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
+		return "", err
+	}
+	var earlier Progress
+	if json.Unmarshal(text, &earlier) != nil || earlier.Bytes > size {
+		return "the files of the interrupted run are damaged", nil
+	}
+
+	stopped := cmp.Or(earlier.Saved, earlier.Began)
+	if o.Began.Sub(stopped).Abs() > maxPause {
+		return fmt.Sprintf("the interrupted run stopped at %s, which is not within the last %.0f hours",
+			stopped.UTC().Format(time.RFC3339), maxPause.Hours()), nil
+	}
+
+	for range earlier.Rows {
+		row, err := next()
+		if err == io.EOF {
+			break
+		}
+		if err != nil {
+			return "", err
+		}
+		o.add(row)
+	}
+	if !bytes.Equal(o.sum.Sum(nil), earlier.Sum) {
+		return "the interrupted run had another list, or other flags", nil
+	}
+
+	o.Progress = earlier
+	return "", nil
+}
+
+func (o *Output) resetSum(task string) {
+	o.sum.Reset()
+	fmt.Fprintf(o.sum, "%q\n", task)
+}
+
+func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cells) }
+
+func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
+
+// Save notes on disk that all results of these further rows are written.
+func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err error) {
+	if len(rows) > 0 { // runs that fail at once must not keep old results alive
+		o.Saved = now
+	}
+	for _, row := range rows {
+		o.add(row)
+	}
+	o.Rows += len(rows)
+	o.Sum = o.sum.Sum(nil)
+	o.Counts = counts
+	o.Bytes, err = o.file.Seek(0, io.SeekCurrent)
+	if err != nil || o.Rows == 0 {
+		return err
+	}
+
+	if err := o.file.Sync(); err != nil {
+		return err
+	}
+	text, err := json.Marshal(o.Progress)
+	if err != nil {
+		return err
+	}
+	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
+}
+
+// Close ends the run. If the results are whole, they take the place of the file at path.
+func (o *Output) Close(whole bool) (err error) {
+	defer func() { err = errors.Join(err, o.unlock()) }()
+	if whole {
+		if _, err := outfile.Adopt(o.file, o.path).Commit(outfile.Streamed(nil, outfile.Replace)); err != nil || o.Rows == 0 {
+			return err
+		}
+		return hostfs.Remove(o.path + ".resume")
+	}
+	if err := o.file.Close(); err != nil || o.Rows > 0 {
+		return err
+	}
+	return hostfs.Remove(o.file.Name())
+}

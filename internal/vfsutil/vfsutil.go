@@ -1,0 +1,121 @@
+// Package vfsutil has a node's crash-safe file operations, and reads the free space of a disk.
+//
+// Package durable does the writing on the real file system. The functions that take a vfs.FS do the same on Pebble's
+// file systems, including the in-memory ones with which tests simulate the loss of unsynced data.
+package vfsutil
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/durable"
+)
+
+// TemporarySuffix ends the names of files that a crash may leave half written. RemoveTemporary removes them.
+const TemporarySuffix = ".tmp"
+
+// Replace atomically and durably replaces the file at path: after a crash it has either the old content or the new. Only
+// one goroutine at a time may replace the same file.
+func Replace(path string, content []byte, mode fs.FileMode) error {
+	return durable.WriteVia(path+TemporarySuffix, path, bytes.NewReader(content), mode)
+}
+
+// ReplaceOn is Replace on a given file system, for example one of a test.
+func ReplaceOn(on vfs.FS, path string, content []byte) error {
+	tmp := path + TemporarySuffix
+	f, err := on.Create(tmp, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+
+	_, err = f.Write(content)
+	if err == nil {
+		err = f.Sync()
+	}
+	err = errors.Join(err, f.Close())
+	if err == nil {
+		err = on.Rename(tmp, path)
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return syncParent(on, path)
+}
+
+// Create writes a file that must not exist yet. The error is fs.ErrExist if it does. After another error
+// there is no file.
+func Create(path string, content []byte, mode fs.FileMode) error {
+	return durable.Create(path, content, mode)
+}
+
+// Rename durably renames a file or directory. Its content must have been synced.
+func Rename(from, to string) error { return durable.Rename(from, to) }
+
+// MakeDir durably creates dir and its missing parents.
+func MakeDir(on vfs.FS, dir string) error {
+	levels := []string{dir} // the directories whose entries must be synced, deepest first
+	for at := on.PathDir(dir); at != on.PathDir(at); at = on.PathDir(at) {
+		if _, err := on.Stat(at); err == nil {
+			break
+		}
+		levels = append(levels, at)
+	}
+
+	if err := on.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	for _, level := range slices.Backward(levels) {
+		if err := syncParent(on, level); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// syncParent makes the directory entry of path durable. It does nothing if this process may not read the parent
+// directory, because such a directory cannot be synced.
+func syncParent(on vfs.FS, path string) error {
+	if err := SyncDir(on, on.PathDir(path)); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return nil
+}
+
+// SyncDir makes the entries of dir durable.
+func SyncDir(on vfs.FS, dir string) error {
+	d, err := on.OpenDir(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// RemoveTemporary removes the temporary files that a crash has left in dir.
+func RemoveTemporary(dir string) error {
+	stale, err := filepath.Glob(filepath.Join(dir, "*"+TemporarySuffix))
+	if err != nil {
+		return err
+	}
+	for _, path := range stale {
+		if err := os.Remove(path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Free returns how many bytes an unprivileged process may still write to the file system of dir.
+func Free(dir string) (uint64, error) {
+	disk, err := vfs.Default.GetDiskUsage(dir)
+	if err != nil {
+		return 0, fmt.Errorf("cannot read the free space of %s: %w", dir, err)
+	}
+	return disk.AvailBytes, nil
+}

@@ -1,0 +1,83 @@
+package vfsutil
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// TestPowerFailure checks that directories and files which MakeDir and ReplaceOn made survive a power
+// failure, in which everything that was not synced is lost.
+func TestPowerFailure(t *testing.T) {
+	t.Parallel()
+	disk := vfs.NewCrashableMem()
+	if err := MakeDir(disk, "a/b/c"); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, content := range []string{"old", "new"} {
+		if err := ReplaceOn(disk, "a/b/c/file", []byte(content)); err != nil {
+			t.Fatal(err)
+		}
+		f, err := disk.CrashClone(vfs.CrashCloneCfg{}).Open("a/b/c/file")
+		if err != nil {
+			t.Fatalf("after a crash: %v", err)
+		}
+		got, err := io.ReadAll(f)
+		if err != nil || string(got) != content {
+			t.Errorf("after a crash the file has %q, %v, want %q", got, err, content)
+		}
+	}
+}
+
+// TestDirectoriesThatCannotBeRead checks that a file can be made where this user may write, but not read. As root,
+// who may read everything, it shows only that the file is made.
+func TestDirectoriesThatCannotBeRead(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.Chmod(dir, 0o300); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
+	if err := Create(filepath.Join(dir, "key"), []byte("secret"), 0o600); err != nil {
+		t.Errorf("Create in a write-only directory: got %v, want nil", err)
+	}
+}
+
+// Create never overwrites a file, Replace does, and RemoveTemporary deletes what an interrupted write left behind.
+func TestReplace(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "key")
+	if err := Create(path, []byte("old"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := Create(path, []byte("other"), 0o600); !errors.Is(err, fs.ErrExist) {
+		t.Errorf("Create over an existing file: got %v, want ErrExist", err)
+	}
+	if err := Replace(path, []byte("new"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path+TemporarySuffix, nil, 0o600); err != nil { // as a crash leaves it
+		t.Fatal(err)
+	}
+
+	if err := RemoveTemporary(filepath.Dir(path)); err != nil {
+		t.Fatal(err)
+	}
+	info, err := os.Stat(path)
+	if err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("mode %v, %v, want 0600", info.Mode(), err)
+	}
+
+	content, err := os.ReadFile(path)
+	left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*"))
+	if err != nil || string(content) != "new" || len(left) != 1 {
+		t.Errorf("got %q, %v, and the files %s, want one file with the new content", content, err, strings.Join(left, " "))
+	}
+}

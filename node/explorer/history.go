@@ -1,0 +1,91 @@
+package explorer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/walletdir"
+	"github.com/dcann/dcann/resolver"
+)
+
+// history is a page of a record's operations, newest first.
+type history struct {
+	Operations []operation
+	Earlier    uint64 // the number of operations before them
+	Newer      bool   // there are operations after them
+}
+
+type operation struct {
+	registry.Accepted
+	Changes   []string
+	Decisions []decision // made after this operation and before the next, newest first
+}
+
+// decision is a statement of the registry's operator about an organisation.
+type decision struct {
+	orgStatus
+	Time time.Time
+}
+
+// errOutdated means that an organisation's history and its cached record are of different versions.
+var errOutdated = errors.New("the organisation has changed since its record was fetched")
+
+// historyOf returns the last operations of r whose numbers are below before, or the newest if that is no number.
+func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string) (*history, error) {
+	record, err := e.config.Resolver.History(ctx, r, resolver.Query{Miss: e.ask})
+	if err != nil {
+		return nil, err
+	}
+	replay := record.History()
+	if replay == nil {
+		return nil, errors.New("the record has just been erased")
+	}
+
+	var decisions map[uint64][]decision
+	if r.Kind == registry.Organisation {
+		if !sameVersion(r, replay) {
+			return nil, errOutdated
+		}
+		decisions = decisionsOf(record)
+	}
+
+	// r may come from the cache. Later operations are left out, so that the page shows one version of the record.
+	end := min(r.Seq, replay.Lineage().Seq) + 1
+	h := new(history)
+	if n, err := strconv.ParseUint(before, 10, 64); err == nil && n > 0 && n < end {
+		end = n
+		h.Newer = true
+	}
+
+	h.Earlier = end - min(end, perPage)
+	for seq := h.Earlier; seq < end; seq++ {
+		h.Operations = append(h.Operations, operation{replay.Operation(seq), walletdir.Public(replay, seq), decisions[seq]})
+	}
+	slices.Reverse(h.Operations)
+	return h, nil
+}
+
+// sameVersion reports whether an organisation's history ends with the operation and the decision that r shows.
+func sameVersion(r *resolver.Result, replay *registry.Replay) bool {
+	if r.Head != replay.Lineage().Head {
+		return false
+	}
+
+	last, standing := replay.Accreditation()
+	o := r.Organisation
+	return o == nil || o.Status == standing && o.Reason == last.Reason
+}
+
+// decisionsOf returns the decisions about an organisation, newest first, by the seq of the operation that they follow.
+func decisionsOf(organisation *proof.Subject) map[uint64][]decision {
+	decisions := map[uint64][]decision{}
+	for _, s := range slices.Backward(organisation.Statuses()) {
+		decisions[s.After] = append(decisions[s.After], decision{decided(s.Status, s.Reason), s.Time.Time()})
+	}
+	return decisions
+}

@@ -1,0 +1,64 @@
+package explorer
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/decline"
+	"github.com/dcann/dcann/registry/names"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file finds organisations whose accreditation has lapsed, so that a visitor can tell a revoked provider from a typo.
+// Their records are unchecked text, so only a whole name, domain or LEI finds them.
+
+// lapsedCandidates is how many organisations of any status one search for a name, domain or LEI examines.
+const lapsedCandidates = 50
+
+// hasLapsed reports whether an organisation is suspended, revoked, or under review after a change of identity. An applicant
+// has had no accreditation, so it has lost none. s may be nil.
+func hasLapsed(s *wire.Standing) bool {
+	if s == nil || s.Status == registry.OrgActive {
+		return false
+	}
+	return s.Epoch > 0 && !decline.Is(s.Status, s.Reason)
+}
+
+// scanLapsed returns the lapsed organisations that have a visitor's text as their name, domain or LEI.
+func scanLapsed(ctx context.Context, node *client.Client, typed string) ([]wire.Record, error) {
+	if typed == "" {
+		return nil, nil
+	}
+
+	queries := append(exactQueries(typed), wire.OrganisationQuery{Name: typed}) // a node lists a name's exact matches first
+	found := make([][]wire.Record, len(queries))
+	var requests errgroup.Group
+	for i, q := range queries {
+		q.Status = ""
+		q.Limit = lapsedCandidates
+		requests.Go(func() error {
+			page, err := node.Organisations(ctx, q)
+			if err != nil {
+				return err
+			}
+			found[i] = slices.DeleteFunc(page.Organisations, func(o wire.Record) bool {
+				return !hasLapsed(o.Organisation) || q.Name != "" && !hasName(o, typed)
+			})
+			return nil
+		})
+	}
+
+	err := requests.Wait()
+	return slices.Concat(found...), err
+}
+
+func hasName(o wire.Record, name string) bool {
+	var record struct {
+		Name string `json:"name"`
+	}
+	return wire.Decode(o.Record, &record) == nil && names.Fold(record.Name) == names.Fold(name)
+}

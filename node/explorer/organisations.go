@@ -1,0 +1,247 @@
+package explorer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+const (
+	perPage      = 20
+	perCountry   = 6 // in a search of all countries
+	proofsAtOnce = 4
+
+	// rowCost is the part of a question that the proof of one row takes from a visitor's budget. Rows are few and mostly cached,
+	// unlike the identifiers that a visitor can make up.
+	rowCost = 0.1
+
+	scanTime = 2 * time.Second // for a list at one node; the proofs need the rest of the deadline
+)
+
+var notAName = message(http.StatusBadRequest, "Invalid search", "Enter the start of an organisation's name, its domain or its LEI.")
+
+// listing is a page of one country's accredited organisations. The list is a node's word, and each row is proved.
+// So a node can leave an organisation out, but cannot add or alter one.
+type listing struct {
+	country
+	Name, Next string
+	Proved     []*resolver.Result
+	Lapsed     []lapsedRow // exact matches that are not accredited
+	Unproved   int
+	Unfinished bool // the search has stopped before the page was full
+	Truncated  bool // the search by domain or LEI has stopped early
+}
+
+// lapsedRow is an organisation that has lost its accreditation.
+type lapsedRow struct {
+	*resolver.Result
+	Standing *orgStatus
+}
+
+// organisations shows the accredited organisations of one country.
+func (e visit) organisations(ctx context.Context, c country, name, after string) page {
+	if e.ask(c.Code) != nil {
+		return busy
+	}
+
+	found, err := e.list(ctx, c, wire.OrganisationQuery{Name: input.Trim(name), After: after, Limit: perPage})
+	switch {
+	case errors.Is(err, errBusy):
+		return busy
+	case errors.Is(err, registry.Invalid):
+		return notAName
+	case err != nil:
+		return message(http.StatusServiceUnavailable, "List unavailable", e.unproved(ctx, c))
+	}
+	return page{template: "organisations", Title: "Accredited organisations in " + countryName(c.Code), Content: found}
+}
+
+// search shows the accredited organisations of all countries whose names begin with name, or that have it as their domain
+// or LEI, and then the exact matches that have lost their accreditation. It names the countries that it could not search.
+func (e visit) search(ctx context.Context, name string) page {
+	// A search counts once for all registries. Otherwise a large federation would use up a budget in one search.
+	if e.ask("") != nil {
+		return busy
+	}
+
+	countries := e.countries()
+	listings := make([]listing, len(countries))
+	errs := make([]error, len(countries))
+	var work sync.WaitGroup
+	for i, c := range countries {
+		if c.Period.Status != federation.Left {
+			work.Go(func() { listings[i], errs[i] = e.list(ctx, c, wire.OrganisationQuery{Name: name, Limit: perCountry}) })
+		}
+	}
+	work.Wait()
+
+	var content struct{ Found, Failed []listing }
+	for i, l := range listings {
+		if errs[i] != nil {
+			content.Failed = append(content.Failed, l)
+		} else if len(l.Proved)+len(l.Lapsed)+l.Unproved > 0 || l.Next != "" || l.Truncated {
+			content.Found = append(content.Found, l)
+		}
+	}
+
+	// The countries with accredited matches come first.
+	slices.SortStableFunc(content.Found, func(a, b listing) int { return cmp.Compare(min(len(b.Proved), 1), min(len(a.Proved), 1)) })
+
+	p := page{template: "search", Title: "Search results", Content: content}
+	switch err := errors.Join(errs...); {
+	case content.Found != nil:
+	case errors.Is(err, errBusy):
+		return busy
+	case errors.Is(err, registry.Invalid):
+		return notAName
+	case err != nil:
+		p.status = http.StatusServiceUnavailable
+	}
+	return p
+}
+
+// list asks a node for accredited organisations, and proves each. After an error, the listing has only its country and name.
+func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
+	l := listing{country: c, Name: q.Name}
+	q.Status = registry.OrgActive
+	var exact, listed wire.OrganisationPage
+	var lapsed []wire.Record
+	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) error {
+		var scans errgroup.Group // side by side, because the registry may be slow or far away
+		if q.After == "" {
+			scans.Go(func() (err error) {
+				exact, err = e.scanExact(ctx, node, q.Name)
+				return err
+			})
+			scans.Go(func() (err error) {
+				lapsed, err = scanLapsed(ctx, node, q.Name)
+				return err
+			})
+		}
+		scans.Go(func() (err error) {
+			listed, err = e.scanByName(ctx, node, q)
+			return err
+		})
+		return scans.Wait()
+	})
+	if err != nil {
+		return l, err
+	}
+
+	var claimed []wire.Record
+	for _, o := range slices.Concat(exact.Organisations, listed.Organisations, lapsed) {
+		if !slices.ContainsFunc(claimed, func(other wire.Record) bool { return other.ID == o.ID }) {
+			claimed = append(claimed, o)
+		}
+	}
+
+	found := make([]*resolver.Result, len(claimed))
+	var work errgroup.Group
+	work.SetLimit(proofsAtOnce)
+	for i := range found {
+		work.Go(func() (err error) {
+			found[i], err = e.prove(ctx, claimed[i])
+			return err
+		})
+	}
+	if errors.Is(work.Wait(), errBusy) {
+		return l, errBusy
+	}
+
+	for i, r := range found {
+		switch {
+		case r == nil || r.Record == nil || r.ID.Country() != c.Code:
+			l.Unproved++
+		case accredited(r):
+			l.Proved = append(l.Proved, r)
+		case hasLapsed(claimed[i].Organisation) && hasLapsed(r.Organisation) && r.Head == claimed[i].Head:
+			l.Lapsed = append(l.Lapsed, lapsedRow{r, statusOf(r)})
+		default:
+			l.Unproved++
+		}
+	}
+	l.Next = listed.Next
+	l.Unfinished = l.Next != "" && len(listed.Organisations) < q.Limit
+	l.Truncated = exact.Next != ""
+	return l, nil
+}
+
+// scanExact returns the organisations that have a visitor's text as their domain or LEI. Next is not empty if there may be more.
+func (e visit) scanExact(ctx context.Context, node *client.Client, typed string) (found wire.OrganisationPage, _ error) {
+	for _, q := range exactQueries(typed) {
+		page, err := e.scan(ctx, node, q)
+		if err != nil {
+			return found, err
+		}
+		found.Organisations = append(found.Organisations, page.Organisations...)
+		found.Next = cmp.Or(found.Next, page.Next)
+	}
+	return found, nil
+}
+
+// scanByName is scan in the order of the names. The node of another country may be of a release that rejects that order.
+func (e visit) scanByName(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
+	sorted := q
+	sorted.ByName = q.Name == "" // a search for a name has that order anyway
+	page, err := e.scan(ctx, node, sorted)
+	if sorted.ByName && errors.Is(err, registry.Invalid) {
+		return e.scan(ctx, node, q)
+	}
+	return page, err
+}
+
+// scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.
+// If the budget or the time runs out, or a later page fails, scan returns what it has, and Next says where to continue.
+func (e visit) scan(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (found wire.OrganisationPage, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, scanTime)
+	defer cancel()
+
+	for page, err := range node.OrganisationPages(ctx, q) {
+		if err != nil && found.Next == "" {
+			return found, err
+		}
+		if err != nil {
+			break
+		}
+
+		found.Organisations = append(found.Organisations, page.Organisations...)
+		found.Next = page.Next
+		continues := page.Next != "" && len(found.Organisations) < q.Limit
+		if continues && e.ask("") != nil {
+			break
+		}
+	}
+	return found, nil
+}
+
+// prove asks the registry again if the resolver's cache differs from what a node has said.
+func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
+	q := resolver.Query{RecordOnly: true, Miss: func(registry.Country) error { return e.spend(rowCost) }}
+	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
+	if err == nil && (r.Head != said.Head || !sameStanding(r.Organisation, said.Organisation)) {
+		q.Fresh = true
+		return e.config.Resolver.Find(ctx, string(said.ID), q)
+	}
+	return r, err
+}
+
+func sameStanding(a, b *wire.Standing) bool {
+	return a != nil && b != nil && a.Status == b.Status && a.Epoch == b.Epoch
+}
+
+func accredited(r *resolver.Result) bool {
+	return r != nil && r.Record != nil && r.Organisation != nil && r.Organisation.Status == registry.OrgActive
+}

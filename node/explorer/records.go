@@ -1,0 +1,195 @@
+package explorer
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// recordPage is the content of a record's page.
+type recordPage struct {
+	*resolver.Result
+	Asked     registry.ID
+	Home      registry.Country
+	Basis     string
+	Providers map[registry.ID]string // names
+	History   *history               // nil if it cannot be proved now
+	Standing  *orgStatus             // nil unless the record is an organisation's
+
+	// Proof hides that of Result, which also reflects the proofs of the providers in other countries.
+	Proof resolver.Proof
+
+	DocumentURL, JWKSetURL string
+}
+
+// unproved says why a country gives no answer.
+func (e *Explorer) unproved(ctx context.Context, c country) string {
+	if h := e.healthOf(ctx, c); h.Tone != "good" {
+		return "The registry of " + countryName(c.Code) + " can't be used right now. " + h.Sentence
+	}
+	return "We can't reach the registry of " + countryName(c.Code) + ". Try again later."
+}
+
+// find answers the search field, which takes an identifier, or an organisation's name, domain or LEI.
+func (e visit) find(ctx context.Context, typed, before string) page {
+	id, err := input.ID(withoutURLParts(typed))
+	if err == nil {
+		return e.lookUp(ctx, id, before, false)
+	}
+
+	// A mistyped identifier is not sent to all countries as a name.
+	name := input.Trim(typed)
+	if name == "" || partOfID.MatchString(name) {
+		return message(http.StatusBadRequest, "Invalid identifier",
+			"An identifier starts with did:dcann: and is 69 characters long. ("+err.Error()+")")
+	}
+	return e.search(ctx, name)
+}
+
+// withoutURLParts returns the identifier in a key's ID, such as "did:dcann:…#sign-1", or in its percent-encoded form.
+func withoutURLParts(typed string) string {
+	if decoded, err := url.PathUnescape(typed); err == nil {
+		typed = decoded
+	}
+	if end := strings.IndexAny(typed, "#?"); end >= 0 {
+		return typed[:end]
+	}
+	return typed
+}
+
+var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4})`)
+
+// lookUp shows one record, or its absence, with what the proof says. before selects a page of its history. fresh
+// bypasses the resolver's cache.
+func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
+	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask, Fresh: fresh})
+	status := http.StatusOK
+	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
+		r = refusal.Result
+		err = nil
+		if refusal.Kind == resolver.Absent {
+			status = http.StatusNotFound
+		}
+	}
+
+	c, known := e.country(string(id.Country()))
+	switch {
+	case errors.Is(err, errBusy):
+		return busy
+	case err != nil && !known && e.config.Zone() != nil:
+		return message(http.StatusNotFound, "Country not in the network",
+			"The root zone does not list "+countryName(id.Country())+", so this identifier can't be verified.")
+	case err != nil && !known:
+		return message(http.StatusNotFound, "Country not covered",
+			"This server doesn't have the keys for "+countryName(id.Country())+", so it can't verify this identifier.")
+	case errors.Is(err, resolver.Unverifiable):
+		return message(http.StatusBadGateway, "Verification failed", "The registry sent an invalid proof, so this record isn't shown.")
+	case err != nil:
+		return message(http.StatusServiceUnavailable, "Record unavailable", e.unproved(ctx, c))
+	}
+
+	if p, withheld := e.withheldPage(ctx, c, r); withheld {
+		return p
+	}
+
+	home, _ := proof.SplitOrigin(r.Proof.Origin)
+	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Standing: statusOf(r), Proof: r.Proof}
+	if own, ok := r.Proofs[r.ID]; ok {
+		content.Proof = own
+	}
+	if r.Record != nil {
+		base := e.baseURL(ctx, home)
+		// A browser would download the default media type, instead of showing it.
+		content.DocumentURL = base + wire.PathIdentifiers + string(id) + "?accept=" + url.QueryEscape(wire.TypeDIDJSON)
+		content.JWKSetURL = base + wire.PathRecords + string(id) + wire.SuffixJWKS
+	}
+	if r.Head != "" && !content.Proof.Stale {
+		// The wait for a provider's country may have used up the deadline.
+		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
+		defer cancel()
+
+		content.History, err = e.historyOf(historyCtx, r, before) // after an error, the page says that the history is missing
+		if errors.Is(err, errOutdated) && !fresh {
+			return e.lookUp(ctx, id, before, true)
+		}
+	}
+	content.Providers = e.providerNames(ctx, r.Strands)
+	return page{template: "record", status: status, Title: titleOf(r), Content: content}
+}
+
+// baseURL returns the server that answers programs about the records of a country: this one, or else a node of that country.
+func (e *Explorer) baseURL(ctx context.Context, home registry.Country) string {
+	if e.config.OnlyCountry != nil && e.config.OnlyCountry() != home {
+		if r, err := e.config.Trust.Registry(ctx, home); err == nil && len(r.Nodes) > 0 {
+			return strings.TrimSuffix(string(outbound.Strip([]byte(r.Nodes[0]))), "/")
+		}
+	}
+	return ".."
+}
+
+// providerNames returns the names of the strands' providers. Anybody can register any name, so a provider that is not proved to
+// be accredited has none.
+func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[registry.ID]string {
+	found := make([]*resolver.Result, len(strands))
+	asked := map[registry.ID]bool{}
+	var work errgroup.Group
+	work.SetLimit(proofsAtOnce)
+	for i, s := range strands {
+		if asked[s.Provider] || s.Withheld == registry.CountryUnreachable {
+			continue
+		}
+		asked[s.Provider] = true
+		work.Go(func() (err error) {
+			found[i], err = e.config.Resolver.Find(ctx, string(s.Provider), resolver.Query{RecordOnly: true, Miss: e.ask})
+			return err
+		})
+	}
+	_ = work.Wait() // the page shows the identifier instead
+
+	names := map[registry.ID]string{}
+	for _, r := range found {
+		if accredited(r) {
+			names[r.ID] = r.Content().Name
+		}
+	}
+	return names
+}
+
+// Undoable reports whether the record's deactivation can still be undone.
+func (p recordPage) Undoable() bool {
+	return p.Status == registry.Deactivated && time.Now().Before(p.FinalAt.Millis().Time())
+}
+
+// StaleProvider reports whether a provider's endpoints come from an earlier proof, because its country is unreachable.
+func (p recordPage) StaleProvider(id registry.ID) bool { return p.Proofs[id].Stale }
+
+// Stolen reports whether the organisation has declared a listed key stolen.
+func (p recordPage) Stolen(k registry.Key) bool {
+	return slices.ContainsFunc(p.Keyring, func(s registry.KeySpan) bool { return s.Stolen && s.ID == k.ID && s.Key == k.Key })
+}
+
+func titleOf(r *resolver.Result) string {
+	switch record := r.Content(); {
+	case r.Status == "":
+		return "Record not found"
+	case record != nil && record.Name != "":
+		return record.Name
+	case r.Kind == registry.Organisation:
+		return "Organisation"
+	}
+	return "Data passport"
+}

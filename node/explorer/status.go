@@ -1,0 +1,64 @@
+package explorer
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/decline"
+	"github.com/dcann/dcann/resolver"
+)
+
+// orgStatus is the one status that the pages show for an organisation, or for a decision about it.
+type orgStatus struct {
+	Label, Tone string
+	Warning     string // why its details cannot be relied on; empty if it is accredited
+	Reason      string // the operator's public reason for the decision that has led to this status
+}
+
+var (
+	statusAccredited = orgStatus{Label: "Accredited", Tone: "good"}
+	statusAwaiting   = orgStatus{Label: "Awaiting review", Tone: "warning",
+		Warning: "The organisation entered these details itself, and the registry has not approved them. Anyone can apply under any name."}
+	statusDeclined = orgStatus{Label: "Declined", Tone: "danger",
+		Warning: "The registry declined this organisation's application."}
+	statusSuspended = orgStatus{Label: "Suspended", Tone: "danger",
+		Warning: "The registry has suspended this organisation's accreditation."}
+	statusRevoked = orgStatus{Label: "Revoked", Tone: "danger",
+		Warning: "The registry has permanently revoked this organisation's accreditation."}
+	statusClosed = orgStatus{Label: "Closed", Tone: "warning",
+		Warning: "This organisation has closed its record."}
+)
+
+// statusOf combines the status of an organisation's record with its accreditation. It returns nil for other records.
+func statusOf(r *resolver.Result) *orgStatus {
+	if r.Kind != registry.Organisation {
+		return nil
+	}
+
+	o := r.Organisation
+	switch {
+	case o != nil && o.Status == registry.OrgRevoked: // closing the record must not hide a revocation
+		return new(decided(o.Status, o.Reason))
+	case r.Status != registry.Active:
+		return new(statusClosed)
+	case o == nil || o.Status == registry.OrgPending || decline.Reapplied(o.Status, o.Reason, r.Seq):
+		return new(statusAwaiting) // o.Reason belongs to a decision about an earlier version of the record
+	}
+	return new(decided(o.Status, o.Reason))
+}
+
+// decided returns the status that an operator's statement gives.
+func decided(status registry.OrgStatus, reason string) orgStatus {
+	s := statusAwaiting
+	switch {
+	case status == registry.OrgActive:
+		s = statusAccredited
+	case decline.Is(status, reason):
+		s = statusDeclined
+	case status == registry.OrgSuspended:
+		s = statusSuspended
+	case status == registry.OrgRevoked:
+		s = statusRevoked
+	}
+
+	s.Reason = decline.Explanation(status, reason)
+	return s
+}

@@ -1,0 +1,48 @@
+package faulty
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// unconfirmed makes a node confirm its leadership to itself. If a leader was paused and another was elected
+// meanwhile, the old leader then answers reads with old data, and refuses writes because of its old state.
+func unconfirmed(c *cluster.Config) {
+	if c.Net != nil {
+		c.Net = selfConfirmed{c.Net}
+	}
+}
+
+type selfConfirmed struct{ peerrpc.Network }
+
+// Connect implements peerrpc.Network.
+func (n selfConfirmed) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+	links, err := n.Network.Connect(address, answer)
+	if err != nil {
+		return nil, err
+	}
+	return selfConfirmedLinks{links, answer}, nil
+}
+
+type selfConfirmedLinks struct {
+	peerrpc.Links
+	own peerrpc.Answer
+}
+
+// Call implements peerrpc.Links.
+func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
+	if method == peerrpc.MethodConfirm {
+		return l.own(ctx, name, method, request)
+	}
+	return l.Links.Call(ctx, name, method, request)
+}
+
+// Probe implements peerrpc.Prober.
+func (l selfConfirmedLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
+	return l.Links.(peerrpc.Prober).Probe(ctx, name, address, method, request)
+}
+
+// Interrupt implements peerrpc.Interrupter.
+func (l selfConfirmedLinks) Interrupt() { l.Links.(peerrpc.Interrupter).Interrupt() }

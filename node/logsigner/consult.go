@@ -1,0 +1,268 @@
+package logsigner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file has the check that a new leader makes before it signs a checkpoint (origin, size and root hash) of the
+// registry's transparency log. The origin is the log's name. Witnesses are independent servers that cosign checkpoints and
+// remember the last one. The leader asks them whether they have seen a checkpoint that its own log does not contain. If
+// so, the registry has lost entries, and signing would fork the log. A witness's report of that is called an objection.
+
+// Consultation is the input of Witnesses.Consult.
+type Consultation struct {
+	Next      proof.Checkpoint // the checkpoint that the leader wants to sign
+	Inherited int64            // the largest size that an earlier leader can have signed
+	Published string           // the last signed checkpoint of the same origin; empty if there is none
+	Keys      []string         // note verifier keys that have signed the log
+	Log       Log
+
+	// Empty is the signed checkpoint of size 0 (Notary.SignEmpty). A witness reports its size only in response to a
+	// checkpoint whose signature it accepts. Empty serves for that if there is no Published, or the witness rejects its key.
+	Empty string
+
+	// Sealed reports whether the first size leaves of the log end in a seal, the leaf with which a leader closes each
+	// checkpoint. If they do not, no checkpoint of that size was ever signed. Sealed can be nil.
+	Sealed func(size int64) bool
+}
+
+// ErrAhead means that the log's key has signed a checkpoint which this node's log does not contain.
+var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
+
+// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log (DESIGN 11).
+// That detects a registry whose disks were all rolled back, before it signs a fork.
+//
+// If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrAhead, in this and later
+// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are
+// added to Objections, which the caller must check before it signs.
+func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
+	type answer struct {
+		name string
+		err  error
+	}
+
+	all := ws.trust.Witnesses(q.Next.Origin)
+	answers := make(chan answer, len(all))
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for _, w := range all {
+		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
+	}
+
+	agree := map[string]bool{} // by name: the witness has confirmed the log
+	failures := ""
+	for range all {
+		if ws.trust.IsQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
+			timer := time.AfterFunc(objectionGrace, cancel)
+			defer timer.Stop()
+		}
+		a := <-answers
+		agree[a.name] = a.err == nil
+		if a.err != nil {
+			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
+			ws.states[a.name].prompt.Store(false) // the next checkpoint does not wait for this witness
+		}
+	}
+
+	// ws.ahead is a checkpoint that a witness has shown, in this call or an earlier one, and that was not found in the log.
+	// Look for it again: another leader may have signed it, and this node may have received those entries since.
+	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
+		lacks, err := q.lacks(*c)
+		if err != nil {
+			return err
+		}
+		if lacks {
+			return fmt.Errorf("%w, of size %d. This can happen if the nodes' files were restored from a copy. "+
+				"Recover with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
+		}
+	}
+
+	if !ws.trust.IsQuorum(agree) {
+		return fmt.Errorf("too few witnesses have confirmed that they never saw a longer log than this one, of %d entries%s",
+			q.Next.Size, failures)
+	}
+	return nil
+}
+
+// Remember copies what must outlast a change of the list of witnesses from before, the client that ws replaces: a
+// conflicting checkpoint that a witness has shown, and the pauses that witnesses have requested. before can be nil.
+func (ws *Witnesses) Remember(before *Witnesses) {
+	if before == nil {
+		return
+	}
+
+	ws.ahead.Store(before.ahead.Load())
+	for name, a := range before.states {
+		if ws.states[name] != nil {
+			ws.states[name].pauseEnd.Store(a.pauseEnd.Load())
+		}
+	}
+}
+
+// objectionGrace is how long Consult waits for the other witnesses once it has a quorum.
+const objectionGrace = time.Second
+
+// lacks reports whether the log does not contain the checkpoint c. After an error, the answer is unknown.
+func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
+	if c.Size > q.Next.Size {
+		return true, nil
+	}
+	err := q.Log.Holds(c.Size, c.Root)
+	if err == nil {
+		return false, nil
+	}
+	if errors.Is(err, proof.ErrOtherRoot) {
+		return true, nil
+	}
+	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
+}
+
+// consult asks one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
+// cosigned checkpoint. That endpoint is optional and may lag, so it can only raise an objection, and never confirms the log.
+func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
+	latest := make(chan error, 1)
+	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })
+
+	err := ws.askSize(ctx, w, q)
+	select {
+	case latestErr := <-latest:
+		return cmp.Or(latestErr, err)
+	case <-time.After(objectionGrace):
+		return err
+	}
+}
+
+// checkLatest returns an error if the monitoring endpoint of a witness shows a checkpoint that the log does not contain,
+// or if the log cannot be read for the comparison.
+func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q Consultation) error {
+	c, ok := ws.fetchLatest(ctx, w, q.Next.Origin)
+	if !ok {
+		return nil
+	}
+
+	lacks, readErr := q.lacks(c)
+	if !lacks && readErr == nil {
+		return nil
+	}
+
+	// A witness could make up a checkpoint. Only one with the log's own signature proves the conflict.
+	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
+		ws.ahead.Store(&c)
+		if lacks {
+			const proved = true
+			ws.addObjection(w, c.Origin, c.Size, proved)
+		}
+	}
+	return cmp.Or(readErr, fmt.Errorf("the witness shows a different log, of size %d, which conflicts with this node's log",
+		c.Size))
+}
+
+// signedByAny reports whether the note has a valid signature by one of the verifier keys.
+func signedByAny(signed string, keys []string) bool {
+	for _, key := range keys {
+		verifier, err := note.NewVerifier(key)
+		if err != nil {
+			continue
+		}
+		if _, err := note.Open([]byte(signed), note.VerifierList(verifier)); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// fetchLatest returns the checkpoint at the monitoring endpoint of a witness, if there is one. It verifies no signature.
+func (ws *Witnesses) fetchLatest(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
+	if ws.states[w.Name].checkPause() != nil {
+		return c, false
+	}
+	signed, err := ws.client(w).Latest(ctx, origin)
+	if err == nil {
+		c, err = proof.ParseCheckpoint(signed)
+	}
+	return c, err == nil
+}
+
+// askSize finds out which size a witness has cosigned, and checks it against the log. It sends an old checkpoint with an
+// old size of 0, to which a witness must answer with its real size (status 409 in C2SP tlog-witness).
+func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) (err error) {
+	for _, signed := range []string{q.Published, q.Empty} {
+		if signed == "" {
+			continue
+		}
+		_, err = ws.add(ctx, w, wire.AddCheckpoint{Checkpoint: signed})
+		if !errors.Is(err, registry.Forbidden) { // Forbidden: the witness does not know the key, so try the next
+			break
+		}
+	}
+
+	size, reported := errors.AsType[wire.WitnessSize](err)
+	switch {
+	case reported && q.neverSigned(int64(size)):
+		const proved = false // the witness has only named a size
+		ws.addObjection(w, q.Next.Origin, int64(size), proved)
+		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
+	case reported:
+		return nil
+	case errors.Is(err, registry.Unverifiable):
+		// The old size of 0 was accepted, so the witness has cosigned nothing. It refuses for another reason: a witness
+		// that also audits the log rejects a checkpoint whose timestamp is old.
+		return nil
+	case errors.Is(err, registry.Forbidden) && q.Published == "": // the witness does not know the new log yet
+		return nil
+	}
+	return err
+}
+
+// neverSigned reports whether no leader of this log can have signed a checkpoint of this size.
+func (q Consultation) neverSigned(size int64) bool {
+	if size > q.Inherited {
+		return true
+	}
+	return size > 0 && q.Sealed != nil && !q.Sealed(size)
+}
+
+// addObjection records an objection, which Objections then returns.
+func (ws *Witnesses) addObjection(w proof.Witness, origin string, size int64, proved bool) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	delete(ws.cosigned, w.Key)
+	ws.objections = merge(ws.objections, Objection{Origin: origin, Witness: w.Name, Key: w.Key, Size: size, Proved: proved})
+}
+
+// Objections returns the objections of witnesses so far. It may be called from any goroutine. An objection is valid only
+// if this node has been the leader throughout, because a later leader signs entries that this node does not have.
+func (ws *Witnesses) Objections() []Objection {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return slices.Clone(ws.objections)
+}
+
+// EndOverrulings ends the operator's overruling of a witness once that witness has cosigned the log again. While an
+// objection is overruled, the leader ignores it; afterwards, a new objection of the witness counts. kept is the node's
+// store of objections. The error is that of Objections.Add.
+func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+
+	var ended []Objection
+	for _, o := range kept.Of(origin) {
+		if o.Overruled && ws.cosigned[o.Key] == origin {
+			ws.objections = slices.DeleteFunc(ws.objections, o.same) // otherwise it would count as a new objection
+			o.Ended = true
+			ended = append(ended, o)
+		}
+	}
+	return kept.Add(ended...)
+}

@@ -1,0 +1,188 @@
+package logsigner
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file stores the objections of witnesses. A witness is an independent server that cosigns the checkpoints (size and
+// root hash) of the registry's transparency log. An objection goes through these stages:
+//
+//  1. It stands, and the leader signs no checkpoint, because that might fork the log.
+//  2. The operator overrules it, and the leader signs again. Repetitions of the objection are ignored.
+//  3. The witness cosigns the log again, which ends the objection.
+//
+// If the same witness objects after that, the new objection is of the next generation, and starts at stage 1.
+
+// Objection is a witness's report that it has cosigned a checkpoint which this registry's log does not contain (DESIGN 11).
+// As an error, it tells the operator what to do.
+type Objection struct {
+	Origin  string `json:"origin"`  // the log's name
+	Witness string `json:"witness"` // name in the trust file
+	Key     string `json:"key"`     // the witness's key
+	Size    int64  `json:"size"`    // the size that the witness has cosigned
+
+	// Proved is true if the witness has presented the checkpoint, with the log's own signature.
+	Proved bool `json:"proved,omitzero"`
+	// Overruled is true if the operator has declared the witness wrong. It is never set together with Proved.
+	Overruled bool `json:"overruled,omitzero"`
+	// Ended is true if the witness has cosigned the log since it was overruled. Its next objection counts again.
+	Ended bool `json:"ended,omitzero"`
+	// Earlier is the generation: the number of this witness's earlier objections that were overruled and have ended.
+	Earlier uint64 `json:"earlier,omitzero"`
+}
+
+func (o Objection) Error() string {
+	const newLog = "go on with dcann backup and dcann restore, which begin a new log"
+	if o.Proved {
+		return fmt.Sprintf("%v: %s shows it, at size %d; were the nodes' files put back from a copy? Then %s",
+			ErrAhead, o.Witness, o.Size, newLog)
+	}
+	return fmt.Sprintf("witness %s objects: it says that it has cosigned size %d of a history that this log lacks; "+
+		"if the nodes' files were put back from a copy, %s; if you are sure that they were not, run dcann cluster overrule %[1]s",
+		o.Witness, o.Size, newLog)
+}
+
+// same reports whether both are the same kind of objection by one witness to one log.
+func (o Objection) same(other Objection) bool {
+	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
+}
+
+// merge returns a copy of known, extended by the objections in more. It keeps one objection for each log, witness and value
+// of Proved: that of the latest generation, at the latest stage. So nodes that exchange their lists in any order converge
+// on the same objections.
+func merge(known []Objection, more ...Objection) []Objection {
+	known = slices.Clone(known)
+	for _, o := range more {
+		i := slices.IndexFunc(known, o.same)
+		switch {
+		case i < 0:
+			known = append(known, o)
+		case o.Earlier > known[i].Earlier:
+			known[i] = o
+		case o.Earlier == known[i].Earlier:
+			known[i].Overruled = known[i].Overruled || o.Overruled
+			known[i].Ended = known[i].Ended || o.Ended
+		}
+	}
+	return known
+}
+
+// Objections stores the objections that a node knows in a file. They must survive a restart: once the log has grown past
+// the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
+type Objections struct {
+	path string
+
+	mu      sync.Mutex // also held while the file is written, which is rare
+	all     []Objection
+	readErr error // why the file could not be read; such a file is never overwritten
+	dirty   bool  // all has changes that are not in the file
+}
+
+const objectionsVersion = 1 // of the file's format
+
+type objectionsFile struct {
+	V          int         `json:"v"` // objectionsVersion
+	Objections []Objection `json:"objections"`
+}
+
+// OpenObjections loads the stored objections of n. If the file cannot be read, Add returns that error.
+func (n *Notary) OpenObjections() *Objections {
+	s := &Objections{path: n.Guard + ".objections"}
+	text, err := os.ReadFile(s.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s
+	}
+	if err != nil {
+		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) cannot be read: %w. "+
+			"Keep the file, correct the cause, and restart this node", err)
+		return s
+	}
+
+	s.readErr = formatversion.CheckJSON(s.path, text, objectionsVersion)
+	if s.readErr != nil {
+		return s
+	}
+
+	var f objectionsFile
+	err = json.Unmarshal(text, &f)
+	s.all = f.Objections
+	if err != nil {
+		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
+			"If no node's files were restored from a copy, remove that file and restart this node; otherwise keep the file",
+			s.path, err)
+	}
+	return s
+}
+
+// Of returns the objections to the log with this origin, including overruled ones.
+func (s *Objections) Of(origin string) []Objection {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
+}
+
+// Standing returns the objections that forbid signing a log. It considers the stored objections and the ones just
+// received from witnesses, which it does not store.
+func (s *Objections) Standing(origin string, received ...Objection) []Objection {
+	all := s.Of(origin)
+	for _, o := range received {
+		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
+			o.Earlier = all[i].Earlier + 1 // the stored objection has ended, so this is a new one
+		}
+		all = merge(all, o)
+	}
+	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
+}
+
+// Add stores objections from Standing or from another node. If it returns nil, all objections ever added are on disk.
+func (s *Objections) Add(more ...Objection) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if all := merge(s.all, more...); !slices.Equal(all, s.all) {
+		s.all = all
+		s.dirty = true
+	}
+	if s.readErr != nil || !s.dirty {
+		return s.readErr
+	}
+
+	text, err := json.Marshal(objectionsFile{objectionsVersion, s.all})
+	if err == nil {
+		err = vfsutil.Replace(s.path, append(text, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot save the objections of witnesses (their reports of a conflicting log): %w", err)
+	}
+	s.dirty = false
+	return nil
+}
+
+// Overrule dismisses a witness's unproved objection to a log, until that witness cosigns the log again. The error's kind is
+// NotFound if the witness has no objection, and Conflict if it has a proved one.
+func (s *Objections) Overrule(origin, witness string) error {
+	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
+	if len(all) == 0 {
+		return registry.Errorf(registry.NotFound, "this node has no objection from the witness %.80q: "+
+			"run the command on a voter, with a name that dcann cluster status shows", witness)
+	}
+
+	for i, o := range all {
+		if o.Proved {
+			return registry.Errorf(registry.Conflict, "the witness's objection is backed by a proof, so it cannot be overruled: %v", o)
+		}
+		all[i].Overruled = true
+	}
+	return s.Add(all...)
+}

@@ -1,0 +1,99 @@
+package logsigner
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// An objection is a witness's claim that it has seen another history of the log. The operator can overrule a mere
+// claim, but not one with a proof. Each step opens the file anew, as after a restart.
+func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
+	t.Parallel()
+	n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
+	claim := Objection{Origin: "log", Witness: "w", Key: "key", Size: 9}
+	proved := claim
+	proved.Proved = true
+
+	for _, step := range []struct {
+		name         string
+		do           func(*Objections) error
+		wantErr      error
+		wantStanding int
+	}{
+		{"nothing to overrule", func(s *Objections) error { return s.Overrule("log", "w") }, registry.NotFound, 0},
+		{"a claim", func(s *Objections) error { return s.Add(claim, claim) }, nil, 1},
+		{"another log is overruled", func(s *Objections) error { return s.Overrule("other", "w") }, registry.NotFound, 1},
+		{"overruled", func(s *Objections) error { return s.Overrule("log", "w") }, nil, 0},
+		{"the claim again", func(s *Objections) error { return s.Add(claim) }, nil, 0},
+		{"a proof", func(s *Objections) error { return s.Add(proved) }, nil, 1},
+		{"a proof stays", func(s *Objections) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
+	} {
+		err := step.do(n.OpenObjections())
+		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Standing("log")) != step.wantStanding || len(s.Standing("other")) > 0 {
+			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log",
+				step.name, err, s.Standing("log"), step.wantErr, step.wantStanding)
+		}
+	}
+}
+
+// A file of objections that is truncated, or of a newer format, gives an error and is not overwritten.
+func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
+		n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
+		path := n.OpenObjections().path
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		err := n.OpenObjections().Add(Objection{Origin: "log"})
+		if after, _ := os.ReadFile(path); err == nil || !strings.Contains(err.Error(), want) || string(after) != text {
+			t.Errorf("file %s: got %v and the content %s, want an error with %q and no change", text, err, after, want)
+		}
+	}
+}
+
+// Merging two states of one objection keeps the later one, in either order of the arguments.
+func TestObjectionMergeKeepsLaterState(t *testing.T) {
+	t.Parallel()
+	// The states of one objection, from the earliest to the latest.
+	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Earlier: 1}, {Earlier: 1, Overruled: true}}
+	for i, a := range steps {
+		for j, b := range steps {
+			if got := merge(nil, a, b); len(got) != 1 || got[0] != steps[max(i, j)] {
+				t.Errorf("merge of the states %d and %d = %#v, want only the later one", i, j, got)
+			}
+		}
+	}
+}
+
+// The guard file records the last checkpoint that was signed. Its optional second line has a format version.
+func TestGuardFileVersions(t *testing.T) {
+	t.Parallel()
+	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
+	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
+
+	// The fields of Last are epoch, size and the index of the Raft configuration. An unknown version gives nil.
+	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
+		n := &Notary{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
+		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := n.Last(); !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: got %v, want %v", second, got, want)
+		}
+		_, err := n.Sign(c, fakeLog{5: c.Root})
+		if message := fmt.Sprint(err); strings.Contains(message, "newer release") != (want == nil) || strings.Contains(message, "empty") {
+			t.Errorf("second line %q: Sign returned %v, want a newer release named only for version 2, and no advice to empty anything", second, err)
+		}
+	}
+}

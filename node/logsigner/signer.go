@@ -1,0 +1,225 @@
+// Package logsigner signs the checkpoints of a registry's transparency log (DESIGN 11). A checkpoint is the log's origin (its
+// name), size and root hash. Two signed checkpoints that contradict each other are permanent proof of a fork. So a Notary
+// records each checkpoint in a guard file before it signs, and signs only checkpoints that extend the recorded one.
+//
+// Two safeguards come before the guard file: only entries that Raft has committed reach the log, and the leader compares
+// its root hash with a majority of the nodes (node/cluster).
+//
+// If a node's whole disk is rolled back, the guard file is rolled back with it. So a new leader first asks independent
+// servers, the [Witnesses], what they have seen, and then has them cosign each checkpoint. Their reports of a conflicting
+// log are stored in [Objections].
+package logsigner
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+
+	"golang.org/x/mod/sumdb/note"
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Notary signs for one node. Only one goroutine at a time may call Sign.
+type Notary struct {
+	Host  string     // the operator's part of the origin: see CheckHost
+	Key   jws.Signer // Ed25519; read from a file, or in a hardware module
+	Guard string     // path of the guard file, which records the last signed checkpoint; its directory must exist
+}
+
+// Log is the node's stored copy of the transparency log.
+type Log interface {
+	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have another.
+	// Any other error says nothing about the root.
+	Holds(size int64, root merkle.Hash) error
+	// Growth returns the consistency proof from the first size leaves to the checkpoint c.
+	Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
+}
+
+var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+
+// CheckHost returns an error of kind Invalid if no origin can begin with host.
+func CheckHost(host string) error {
+	if !hostPattern.MatchString(host) {
+		return registry.Errorf(registry.Invalid,
+			"log-host %.80q: expected the operator's host name in lower case, such as registry.example", host)
+	}
+	return nil
+}
+
+// VerifierKey returns key as a note verifier key for the log with this origin, the form used in trust files and policies.
+// The error's kind is Invalid.
+func VerifierKey(origin string, key jws.PublicKey) (string, error) {
+	public := key.Ed25519()
+	if public == nil {
+		return "", registry.Errorf(registry.Invalid, "the checkpoint key is for %s: expected Ed25519 (dcann key new)", key.Algorithm())
+	}
+	return note.NewEd25519VerifierKey(origin, public)
+}
+
+// Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a
+// higher epoch. Sign refuses c if
+//
+//   - log does not contain c;
+//   - c has a lower epoch than the last signed checkpoint;
+//   - c has the same epoch as the last signed checkpoint, but does not extend it.
+func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
+
+// SignAmong is like Sign, and also records in the guard file which membership the cluster had when c was signed. members is
+// the Raft index of the cluster's configuration, or 0 if it is unknown. Last returns it.
+func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
+	signer, err := n.signer(c.Origin)
+	if err != nil {
+		return "", err
+	}
+
+	if err := log.Holds(c.Size, c.Root); err != nil {
+		return "", err
+	}
+	err = n.checkGuard(c, log)
+	if errors.As(err, new(newerGuard)) {
+		return "", err
+	}
+	if err != nil {
+		return "", n.guardError(err)
+	}
+
+	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
+	if members > 0 {
+		guard = fmt.Appendf(guard, membersFormat, guardVersion, members)
+	}
+	if err := vfsutil.Replace(n.Guard, guard, 0o600); err != nil {
+		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
+	}
+
+	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
+	return string(signed), err
+}
+
+// guardError explains an error of checkGuard.
+func (n *Notary) guardError(err error) error {
+	err = fmt.Errorf("the checkpoint was not signed, "+
+		"because the check against this node's record of earlier signatures, %s, failed: %w", n.Guard, err)
+	if cause.MayPass(err) {
+		return fmt.Errorf("%w. The node tries again by itself", err)
+	}
+	return fmt.Errorf("%w. Empty this node with dcann cluster reset, so that it copies the state from the others. "+
+		"If it is the only node, recover with dcann backup and dcann restore, which begin a new log", err)
+}
+
+// SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends it, so it can prove no fork.
+func (n *Notary) SignEmpty(origin string) (string, error) {
+	signer, err := n.signer(origin)
+	if err != nil {
+		return "", err
+	}
+	empty := proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}
+	signed, err := note.Sign(&note.Note{Text: empty.Text()}, signer)
+	return string(signed), err
+}
+
+// Signed returns the size of the last checkpoint that this node has signed in the given epoch, or 0.
+func (n *Notary) Signed(epoch uint64) int64 {
+	if last := n.Last(); last != nil && last.Epoch == epoch {
+		return last.Size
+	}
+	return 0
+}
+
+// Last describes the last checkpoint that a node has signed. It is zero if there is none.
+type Last struct {
+	Epoch   uint64 `cbor:"1,keyasint"`
+	Size    int64  `cbor:"2,keyasint"`
+	Members uint64 `cbor:"3,keyasint"` // Raft index of the cluster's configuration at that time; 0 if unknown
+}
+
+// Last returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign
+// reports that error. It may be called from any goroutine.
+func (n *Notary) Last() *Last {
+	c, members, err := n.readGuard()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return &Last{c.Epoch, c.Size, members}
+}
+
+func (n *Notary) signer(origin string) (note.Signer, error) {
+	key, err := VerifierKey(origin, n.Key.Public())
+	if err != nil {
+		return nil, err
+	}
+	verifier, err := note.NewVerifier(key)
+	return noteSigner{verifier, n.Key}, err
+}
+
+// noteSigner implements note.Signer. The verifier supplies the key's name and hash.
+type noteSigner struct {
+	note.Verifier
+	jws.Signer
+}
+
+// The lines of the guard file.
+const (
+	guardFormat   = "epoch %d size %d root %s\n"
+	membersFormat = "version %d members %d\n" // an optional second line
+	guardVersion  = 1                         // the format version in the second line
+)
+
+// newerGuard is the error for a guard file that a newer release wrote. Such a file is not corrupt.
+type newerGuard struct{ error }
+
+// readGuard parses the guard file. members is 0 if the second line is missing.
+func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) {
+	text, err := os.ReadFile(n.Guard)
+	var root string
+	if err == nil {
+		_, err = fmt.Sscanf(string(text), guardFormat, &last.Epoch, &last.Size, &root)
+	}
+	if err == nil {
+		last.Root, err = tlog.ParseHash(root)
+	}
+
+	_, second, _ := strings.Cut(string(text), "\n")
+	var version int
+	_, _ = fmt.Sscanf(second, membersFormat, &version, &members) // both stay 0 if the line is missing
+	if err := formatversion.Check(n.Guard, version, guardVersion); err != nil {
+		return last, 0, newerGuard{err}
+	}
+	return last, members, err
+}
+
+// checkGuard returns an error if signing c could contradict the checkpoint in the guard file.
+func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
+	last, _, err := n.readGuard()
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("the file cannot be read: %w", err)
+	case c.Epoch > last.Epoch:
+		return nil
+	case c.Epoch < last.Epoch:
+		return fmt.Errorf("this node has already signed a checkpoint for a newer log, of restore epoch %d", last.Epoch)
+	case c.Size < last.Size:
+		return fmt.Errorf("this node has signed a checkpoint of %d entries, and the log is shorter now", last.Size)
+	}
+
+	err = log.Holds(last.Size, last.Root)
+	if errors.Is(err, proof.ErrOtherRoot) {
+		return fmt.Errorf("the log's entries differ from those that this node signed earlier: %w", err)
+	}
+	if err != nil {
+		return fmt.Errorf("the log cannot be read: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,371 @@
+package logsigner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file collects cosignatures for the checkpoints of the registry's transparency log. A checkpoint is the log's origin
+// (its name), size and root hash, signed by the leader. A witness is an independent server that cosigns a checkpoint if a
+// consistency proof shows that it extends the last one that the witness has cosigned. The size of that last one is the
+// request's "old size". An auditor is a witness that also checks the log's entries. The trust file lists both, and says
+// how many make a quorum. If a refusal shows that a witness has seen another history, it is recorded as an objection.
+
+// QuorumWait is how long a checkpoint waits for a quorum of cosignatures (DESIGN 11).
+const QuorumWait = 30 * time.Second
+
+const (
+	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
+
+	// stragglerWait is how long a checkpoint that has its quorum waits for further witnesses, because a client may require
+	// other witnesses than the fastest. It waits only for witnesses that answered this quickly last time.
+	stragglerWait = time.Second
+
+	retryPause = 500 * time.Millisecond
+	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
+)
+
+// Witnesses is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is asked in its
+// own goroutine, so that none delays another. Only one goroutine at a time may call the methods.
+type Witnesses struct {
+	// Event passes events to the function notify of NewWitnesses. A node replaces it before the first request.
+	Event event.Reporter
+
+	trust     *proof.Trust
+	transport http.RoundTripper
+	states    map[string]*witnessState // by name
+	work      sync.WaitGroup
+	endRound  func() // stops the retries for the previous checkpoint
+
+	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint from a witness that could not be found in the log
+
+	mu         sync.Mutex
+	objections []Objection
+	failures   map[string]error  // witness name -> the result of the last request
+	cosigned   map[string]string // witness key -> the origin that it has cosigned since its last objection
+}
+
+// witnessState is what the node knows about one witness.
+type witnessState struct {
+	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
+	pauseEnd atomic.Pointer[time.Time] // the witness has asked for no requests before this time
+
+	lock   chan struct{} // a lock, held while the witness is asked; guards the fields below
+	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
+	ours   bool          // the witness has cosigned size at this node's request, so it is known to be on this log's history
+	failed bool          // the last request failed, and the operator was notified
+}
+
+// CheckWitnesses returns an error of kind Invalid if the log of this host cannot get its quorum from the
+// witnesses of a trust file.
+func CheckWitnesses(trust *proof.Trust, host string) error {
+	names := map[string]bool{}
+	for _, w := range trust.Witnesses(host) {
+		if !isHTTPURL(w.URL) {
+			return registry.Errorf(registry.Invalid,
+				"witness %s has the address %.80q: expected https://… or http://… at the end of its line", w.Name, w.URL)
+		}
+		names[w.Name] = true
+	}
+
+	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
+		return registry.Errorf(registry.Invalid, "the trust file lists %d witnesses that count for this log: expected 1 to %d, "+
+			"and enough for the quorum in the trust file. Witnesses must be independent, "+
+			"so one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
+	}
+	return nil
+}
+
+// isHTTPURL reports whether address is an http or https URL with a host.
+func isHTTPURL(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
+}
+
+// NewWitnesses returns a client for the witnesses in trust. It does no I/O. transport can be nil. notify receives messages
+// for the operator, from any goroutine.
+func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(string)) *Witnesses {
+	if transport == nil {
+		standard := client.NewTransport()
+		standard.MaxResponseHeaderBytes = wire.MaxHeaderBytes
+		transport = standard
+	}
+
+	ws := &Witnesses{
+		trust: trust, transport: transport, endRound: func() {},
+		Event:  func(_ event.Kind, what string, _ ...any) { notify(what) },
+		states: map[string]*witnessState{}, cosigned: map[string]string{}, failures: map[string]error{},
+	}
+	for _, w := range trust.Witnesses("") { // all witnesses, for any log
+		ws.states[w.Name] = &witnessState{lock: make(chan struct{}, 1)}
+		ws.states[w.Name].prompt.Store(true)
+	}
+	return ws
+}
+
+// Close stops retrying, and waits for the requests in flight.
+func (ws *Witnesses) Close() {
+	ws.endRound()
+	ws.work.Wait()
+	(&http.Client{Transport: ws.transport}).CloseIdleConnections()
+}
+
+func (ws *Witnesses) client(w proof.Witness) client.Witness {
+	return client.Witness{URL: w.URL, Transport: ws.transport}
+}
+
+// add calls client.Witness.Add, unless the witness has asked for a pause with Retry-After.
+func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
+	a := ws.states[w.Name]
+	if err := a.checkPause(); err != nil {
+		return "", err
+	}
+
+	lines, err := ws.client(w).Add(ctx, request)
+	if e, ok := errors.AsType[*registry.Error](err); ok && e.RetryAfter > 0 {
+		end := time.Now().Add(min(e.RetryAfter, maxPause))
+		a.pauseEnd.Store(&end)
+	}
+	return lines, err
+}
+
+func (a *witnessState) checkPause() error {
+	if end := a.pauseEnd.Load(); end != nil && time.Now().Before(*end) {
+		return registry.Errorf(registry.Unavailable, "the witness has asked for a pause until %s", end.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// Round collects the cosignatures for one checkpoint.
+type Round struct {
+	checkpoint proof.Checkpoint
+	trust      *proof.Trust
+	awaited    map[string]bool // the witnesses that were prompt last time, and have not answered yet
+	answers    chan cosignature
+}
+
+// cosignature is a witness's answer. line is empty if the request failed and will be retried.
+type cosignature struct {
+	name, line string
+	at         time.Time     // the cosignature's timestamp
+	took       time.Duration // duration of the last request
+}
+
+// Ask sends a signed checkpoint to all witnesses. Failed requests are retried until the next call of Ask. That call does not
+// cancel a request in flight, which ends only with ctx or after QuorumWait. So a slow witness still keeps up with the log.
+func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Round {
+	ws.endRound()
+	round, end := context.WithTimeout(ctx, QuorumWait)
+	ws.endRound = end
+
+	r := &Round{
+		checkpoint: c,
+		trust:      ws.trust,
+		awaited:    map[string]bool{},
+		answers:    make(chan cosignature, 2*len(ws.states)), // each witness sends at most two, and must not block
+	}
+	for _, w := range ws.trust.Witnesses(c.Origin) {
+		if ws.states[w.Name].prompt.Swap(false) {
+			r.awaited[w.Name] = true
+		}
+		ws.work.Go(func() { ws.cosignWithRetries(ctx, round, w, log, r) })
+	}
+	return r
+}
+
+// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a
+// request in flight, while round only stops the retries. If the first attempt fails, r gets an empty answer, so that it
+// stops waiting for this witness. Later failures are not sent.
+func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
+	a := ws.states[w.Name]
+	select {
+	case a.lock <- struct{}{}:
+		defer func() { <-a.lock }()
+	case <-round.Done():
+		return
+	}
+
+	for attempt := 0; round.Err() == nil; attempt++ {
+		s, err := ws.cosign(ctx, w, r.checkpoint, log)
+		a.prompt.Store(err == nil && s.took <= stragglerWait)
+		if err == nil || attempt == 0 {
+			r.answers <- s
+		}
+		ws.report(ctx, w, err)
+		if err == nil {
+			return
+		}
+
+		timeutil.Sleep(round, retryPause)
+	}
+}
+
+// cosign asks one witness to cosign c. If the witness reports a different old size than expected, cosign retries once with
+// that size.
+func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
+	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
+	defer cancel()
+
+	a := ws.states[w.Name]
+	lines := ""
+	s.name = w.Name
+	var request wire.AddCheckpoint
+
+	for range 2 {
+		request = wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
+		if request.Old > 0 {
+			request.Growth, err = log.Growth(request.Old, c)
+			if err != nil {
+				return s, err
+			}
+		}
+		began := time.Now()
+		lines, err = ws.add(ctx, w, request)
+		s.took = time.Since(began)
+		size, conflict := errors.AsType[wire.WitnessSize](err)
+		if !conflict {
+			break
+		}
+		// The witness is at another size than the request said. Remember that size, for the second attempt.
+		a.ours = a.ours && a.size == int64(size)
+		a.size = int64(size)
+	}
+
+	if err != nil {
+		if ws.contradicts(ctx, w, c, log, request.Old, err) {
+			const proved = false // the witness has not shown a conflicting checkpoint
+			ws.addObjection(w, c.Origin, a.size, proved)
+		}
+		return s, err
+	}
+
+	// Pick the witness's signature line out of its answer. In a signed note, the signatures cover the text before the last
+	// empty line. So an answer that contains an empty line could verify as a signature of some longer text. To exclude
+	// that, the line is verified a second time, appended directly to the checkpoint.
+	line, _, _ := w.Cosignature(c.Note + lines)
+	var ok bool
+	s.line, s.at, ok = w.Cosignature(c.Note + line)
+	if !ok {
+		return s, errors.New("the witness's answer has no cosignature of this checkpoint that matches the witness's key " +
+			"in the trust file")
+	}
+
+	a.size = c.Size
+	a.ours = true
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.cosigned[w.Key] = c.Origin
+	return s, nil
+}
+
+// contradicts reports whether a witness's refusal to advance from the size old to c means that it has seen another history.
+func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
+	size, conflict := errors.AsType[wire.WitnessSize](refusal)
+	if conflict && int64(size) != old {
+		return int64(size) > c.Size // the witness has cosigned more entries than this log has
+	}
+
+	// The witness is at the old size. The refusal can be an objection only if it rejects the proof or the root.
+	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
+		return false
+	}
+	// An auditor returns the same status for other reasons, such as its clock. So the refusal is no objection if the
+	// witness is known to be on this log.
+	if old == 0 || ws.states[w.Name].ours {
+		return false
+	}
+
+	// Ask the witness for its last checkpoint. The refusal is harmless only if that checkpoint has the old size, and this
+	// log does not have a different root hash at that size.
+	last, ok := ws.fetchLatest(ctx, w, c.Origin)
+	if ctx.Err() != nil {
+		return false
+	}
+	return !ok || last.Size != old || errors.Is(log.Holds(last.Size, last.Root), proof.ErrOtherRoot)
+}
+
+// report notifies the operator when a witness starts to fail, and when it recovers.
+func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
+	a := ws.states[w.Name]
+	switch {
+	case ctx.Err() != nil:
+	case err != nil && !a.failed:
+		ws.Event(event.WitnessFailed, fmt.Sprintf("witness %s does not cosign: %v", w.Name, err), "witness", w.Name, "error", err)
+	case err == nil && a.failed:
+		ws.Event(event.WitnessRecovered, fmt.Sprintf("witness %s cosigns again", w.Name), "witness", w.Name)
+	}
+	a.failed = err != nil
+
+	if ctx.Err() == nil {
+		ws.mu.Lock()
+		defer ws.mu.Unlock()
+		ws.failures[w.Name] = err
+	}
+}
+
+// Failure returns why the last request to the named witness has failed, or nil. Any goroutine may call it.
+func (ws *Witnesses) Failure(name string) error {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return ws.failures[name]
+}
+
+// Wait returns the checkpoint with its cosignatures once they form a quorum, or when ctx is done. A cosignature whose time is
+// more than proof.MaxSkew from the checkpoint's is included, but does not count toward the quorum. Call Wait only once.
+func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
+	cosigned = r.checkpoint.Note
+	names := map[string]bool{}
+	var late <-chan time.Time
+	for {
+		quorum = r.trust.IsQuorum(names)
+		if quorum && len(r.awaited) == 0 {
+			return cosigned, true
+		}
+		if quorum && late == nil {
+			late = time.After(stragglerWait)
+		}
+
+		select {
+		case s := <-r.answers:
+			delete(r.awaited, s.name)
+			cosigned += s.line
+			names[s.name] = timely(s.at, r.checkpoint)
+		case <-late:
+			return cosigned, true
+		case <-ctx.Done():
+			return cosigned, quorum
+		}
+	}
+}
+
+// timely reports whether a cosignature's time is within proof.MaxSkew of the checkpoint's.
+func timely(cosigned time.Time, c proof.Checkpoint) bool {
+	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
+}
+
+// Cosigners maps each witness's name to whether it has cosigned c in time. A signed checkpoint carries no time, so the
+// caller must set c.Time, from the timestamped leaf (the seal) with which c ends.
+func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
+	names := map[string]bool{}
+	for _, w := range trust.Witnesses(c.Origin) {
+		_, at, ok := w.Cosignature(c.Note)
+		names[w.Name] = ok && timely(at, c)
+	}
+	return names
+}

@@ -1,0 +1,60 @@
+package peerrpc
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/registry"
+)
+
+// RetryAfter is the default time that a caller is told to wait before a retry. With the default settings, an election
+// takes less.
+const RetryAfter = time.Second
+
+// Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
+func Unavailable(format string, args ...any) error {
+	return &registry.Error{
+		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.Among(args...).Err(),
+	}
+}
+
+// Unreached is the error of a call that got no answer. Its kind is Unavailable.
+type Unreached struct {
+	name  string
+	Cause error // wraps ErrNotSent if the request never reached the other node
+}
+
+// Error names the node, its address and the reason, each once.
+func (e *Unreached) Error() string {
+	reason := strings.TrimPrefix(errtext.Once(fmt.Sprint(e.Cause)), ErrNotSent.Error()+": ")
+	if where, dialled := strings.CutPrefix(reason, "dial node "+e.name); dialled {
+		return fmt.Sprintf("node %s cannot be reached%s", e.name, where)
+	}
+	return fmt.Sprintf("node %s cannot be reached: %s", e.name, reason)
+}
+
+func (e *Unreached) Unwrap() []error {
+	return []error{&registry.Error{Kind: registry.Unavailable, RetryAfter: RetryAfter}, e.Cause}
+}
+
+// These errors survive a call: if the remote handler returns one of them, errors.Is finds it on the calling side.
+var (
+	// ErrTwin is the answer to a duplicate node: another process with the caller's node name is running at the address
+	// that the cluster knows for that node.
+	ErrTwin error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
+
+	// ErrCallerNotMember is the answer to a node that is not a member of the cluster. Its text is for that node's clients.
+	ErrCallerNotMember = &registry.Error{
+		Kind: registry.Unavailable, RetryAfter: RetryAfter,
+		Detail: "the node that was asked is not a member of the registry any more: ask another",
+	}
+
+	// ErrNoLeader is the answer of a node that is not the leader. Nothing was done, so a retry is safe.
+	ErrNoLeader = &registry.Error{
+		Kind: registry.Unavailable, RetryAfter: RetryAfter,
+		Detail: "this node does not lead, or not yet: nothing was written, try again",
+	}
+)

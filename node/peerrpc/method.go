@@ -1,0 +1,242 @@
+package peerrpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// The methods of calls between nodes. Requests and replies are CBOR. A newer release adds fields at the end
+// of their structs, and an older one skips them.
+const (
+	MethodHello      = "hello"      // to any node: returns its status, and what it knows about the caller
+	MethodAdmit      = "admit"      // to the leader: lets a node without data join as a non-voter
+	MethodFollow     = "follow"     // to the leader: reports a follower's progress, and returns the leader's
+	MethodConfirm    = "confirm"    // from the leader: returns the node's current term, which confirms the leadership
+	MethodReadIndex  = "read-index" // to the leader: returns the commit index, for a linearizable read
+	MethodSubmit     = "submit"     // to the leader: forwards a client's write; slow, and many run at once
+	MethodMembership = "membership" // to the leader: adds or removes a member, or transfers the leadership
+	MethodOverview   = "overview"   // to the leader: returns the status of all nodes
+	MethodCheck      = "check"      // to the leader: compares the states of all nodes
+	MethodHash       = "hash"       // from the leader: returns the state hash at an index
+	MethodDiffers    = "differs"    // from the leader: reports that the node's state differs from the majority's
+	MethodRoot       = "root"       // from the leader: returns size and root of the transparency log, once an index is applied
+	MethodPing       = "ping"       // between voters: tests the connection, and returns the node's health
+	MethodOffer      = "offer"      // from the leader: asks whether the node has room for a snapshot
+)
+
+// methods are all methods that this release knows.
+var methods = []string{
+	MethodHello, MethodAdmit, MethodFollow, MethodConfirm, MethodReadIndex, MethodSubmit, MethodMembership, MethodOverview,
+	MethodCheck, MethodHash, MethodDiffers, MethodRoot, MethodPing, MethodOffer,
+}
+
+// CheckMethod returns an error if this release does not know the method.
+func CheckMethod(method string) error {
+	if !slices.Contains(methods, method) {
+		return UnknownMethod(method)
+	}
+	return nil
+}
+
+// UnknownMethod is the error for a method that this release does not know.
+func UnknownMethod(method string) error {
+	return fmt.Errorf("another node sent the call %.40q: this release does not know it; check whether the nodes run different releases",
+		method)
+}
+
+// MaxCall is the maximum size of a request or reply, in bytes. The largest is a forwarded write that imports a record from
+// another country's registry: it carries a proof of the record's history. 1 KiB is added for the rest of the call.
+const MaxCall = proof.MaxAttached + 1<<10
+
+// None is a request or reply without content.
+type None struct{}
+
+// Respond decodes the request, calls do, and encodes its answer or its error.
+func Respond[Q, A any](ctx context.Context, request []byte, do func(context.Context, Q) (A, error)) ([]byte, error) {
+	var q Q
+	if err := Decode(request, &q); err != nil {
+		return nil, err
+	}
+	return Reply(do(ctx, q))
+}
+
+// envelope wraps every reply. It holds either the answer or an error.
+type envelope struct {
+	Problem *Problem        `cbor:"1,keyasint,omitempty"`
+	Body    cbor.RawMessage `cbor:"2,keyasint,omitempty"`
+}
+
+// Problem is the wire form of a registry.Error between nodes.
+type Problem struct {
+	Kind       registry.Kind    `cbor:"1,keyasint"`
+	Detail     string           `cbor:"2,keyasint,omitempty"`
+	Head       registry.OpID    `cbor:"3,keyasint,omitempty"` // as in registry.Error, like the next two
+	Country    registry.Country `cbor:"4,keyasint,omitempty"`
+	RetryAfter time.Duration    `cbor:"5,keyasint,omitempty"`
+	NotWritten bool             `cbor:"6,keyasint,omitempty"` // the error is ErrNoLeader
+	Stranger   bool             `cbor:"7,keyasint,omitempty"` // the error is ErrCallerNotMember
+	Twin       bool             `cbor:"8,keyasint,omitempty"` // the error is ErrTwin: two processes use one node name
+}
+
+// ProblemOf converts err to its wire form. It returns nil for nil.
+func ProblemOf(err error) *Problem {
+	if err == nil {
+		return nil
+	}
+
+	p := &Problem{
+		Kind:       registry.KindOf(err),
+		Detail:     err.Error(),
+		NotWritten: errors.Is(err, ErrNoLeader),
+		Stranger:   errors.Is(err, ErrCallerNotMember),
+		Twin:       errors.Is(err, ErrTwin),
+	}
+	if registryErr, ok := errors.AsType[*registry.Error](err); ok {
+		p.Head = registryErr.Head
+		p.Country = registryErr.Country
+		p.RetryAfter = registryErr.RetryAfter
+	}
+	return p
+}
+
+// Err converts p back to an error of the same kind. It returns nil if p is nil.
+func (p *Problem) Err() error {
+	switch {
+	case p == nil:
+		return nil
+	case p.NotWritten:
+		return ErrNoLeader
+	case p.Stranger:
+		return ErrCallerNotMember
+	case p.Twin:
+		return ErrTwin
+	}
+	return &registry.Error{
+		Kind: p.Kind, Detail: p.Detail, Head: p.Head, Country: p.Country, RetryAfter: p.RetryAfter, Cause: cause.InText(p.Detail).Err(),
+	}
+}
+
+// Reply encodes the answer to a call or, if err is not nil, the error.
+func Reply[A any](answer A, err error) ([]byte, error) {
+	if err != nil {
+		return Encode(envelope{Problem: ProblemOf(err)})
+	}
+	body, err := Encode(answer)
+	if err != nil {
+		return nil, err
+	}
+	return Encode(envelope{Body: body})
+}
+
+// Open decodes the answer in a reply into to, which may be nil. If the reply holds an error, Open returns that error.
+func Open(data []byte, to any) error {
+	var e envelope
+	if err := Decode(data, &e); err != nil {
+		return err
+	}
+	if e.Problem != nil || to == nil {
+		return e.Problem.Err() // nil if there is no problem
+	}
+	return Decode(e.Body, to)
+}
+
+type callModes struct {
+	enc cbor.EncMode
+	dec cbor.DecMode
+}
+
+// modes are the CBOR modes of calls. They bound the sizes, and forbid tags and indefinite lengths.
+var modes = func() callModes {
+	enc, err := cbor.CoreDetEncOptions().EncMode()
+	if err != nil {
+		panic(err) // the options are constants
+	}
+
+	dec, err := cbor.DecOptions{
+		DupMapKey: cbor.DupMapKeyEnforcedAPF, MaxNestedLevels: 8, MaxArrayElements: 1 << 12, MaxMapPairs: 1 << 8,
+		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, UTF8: cbor.UTF8RejectInvalid,
+	}.DecMode()
+	if err != nil {
+		panic(err)
+	}
+	return callModes{enc, dec}
+}()
+
+// Encode returns v as CBOR.
+func Encode(v any) ([]byte, error) {
+	data, err := modes.enc.Marshal(v)
+	if err != nil {
+		return nil, fmt.Errorf("cannot encode a call to another node: %w", err)
+	}
+	if len(data) > MaxCall {
+		return nil, fmt.Errorf("a call between nodes has %d bytes: expected at most %d", len(data), MaxCall)
+	}
+	return data, nil
+}
+
+// Decode reads what Encode wrote. Unknown fields are skipped.
+func Decode(data []byte, v any) error {
+	if len(data) > MaxCall {
+		return fmt.Errorf("a call between nodes has %d bytes: expected at most %d", len(data), MaxCall)
+	}
+	if err := modes.dec.Unmarshal(data, v); err != nil {
+		return Unavailable("a call between nodes cannot be read: %v", err)
+	}
+	return nil
+}
+
+// Ask calls method on the named node, and decodes the answer into reply, which may be nil. If no answer arrives, the
+// error is an *Unreached. A call may take as long as ctx allows, but it fails if the node answers no ping for 20 s.
+func Ask(ctx context.Context, links Links, name, method string, request, reply any) error {
+	data, err := Encode(request)
+	if err != nil {
+		return err
+	}
+	answer, err := callWhileAlive(ctx, links, name, method, data)
+	if err != nil {
+		return &Unreached{name: name, Cause: err}
+	}
+	return Open(answer, reply)
+}
+
+// maxSilence is how long a node may leave pings unanswered during a call.
+const maxSilence = 20 * time.Second
+
+// callWhileAlive is links.Call with a liveness check. Unless ctx has a short deadline anyway, it pings the node during
+// the call, and cancels the call after maxSilence without an answer.
+func callWhileAlive(ctx context.Context, links Links, name, method string, request []byte) ([]byte, error) {
+	if end, ok := ctx.Deadline(); ok && time.Until(end) <= maxSilence {
+		return links.Call(ctx, name, method, request)
+	}
+
+	ping := func(ctx context.Context) error { return Ping(ctx, links, name) }
+	ctx, watcher := silence.Watch(ctx, maxSilence, ping)
+	defer watcher.Stop()
+
+	answer, err := links.Call(ctx, name, method, request)
+	if errors.Is(err, ErrNotSent) {
+		return nil, err
+	}
+	return answer, watcher.Explain(err) // if the watcher cancelled the call, the error says so
+}
+
+// Ping returns nil if the named node answers, even with a refusal. It sends the cheap MethodConfirm, and ignores the
+// reply. MethodPing is a different call, the health check between voters.
+func Ping(ctx context.Context, links Links, name string) error {
+	request, err := Encode(None{})
+	if err != nil {
+		return err
+	}
+	_, err = links.Call(ctx, name, MethodConfirm, request)
+	return err
+}

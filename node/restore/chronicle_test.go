@@ -1,0 +1,211 @@
+package restore
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// chronicle writes a history with passports and checkpoints. Its entries are a second apart.
+type chronicle struct {
+	*history
+	t             *testing.T
+	store         *state.Store
+	now           registry.Millis
+	accreditation jws.PrivateKey
+	logKey        jws.PrivateKey
+	passports     []*passport
+	zones         int64
+}
+
+type passport struct {
+	key  jws.PrivateKey
+	last *registry.Operation
+}
+
+// newChronicle returns a registry with a policy and one checkpoint.
+func newChronicle(t *testing.T, level uint32) *chronicle {
+	c := &chronicle{history: &history{hashes: map[uint64]string{}, key: newKey(t)}, t: t, store: openState(t),
+		now: registry.MillisOf(timeOf(1)), accreditation: testkit.Key(), logKey: testkit.Key()}
+	raise, err := c.store.LevelProposal(level)
+	check(t, err)
+	c.add(raise.Command())
+	c.incarnation = fmt.Sprintf("%x", c.store.Incarnations().Present().Name)
+
+	c.add(c.policy(c.accreditation, func(*registry.Policy) {}))
+	c.publish()
+	return c
+}
+
+// add appends an entry, and returns its index.
+func (c *chronicle) add(commands ...state.Command) uint64 {
+	c.now += 1000
+	check(c.t, c.addBatch(&state.Batch{Time: c.now, Commands: commands}))
+	return c.end()
+}
+
+func (c *chronicle) addBatch(b *state.Batch) error {
+	data, err := b.Encode()
+	check(c.t, err)
+	entry := state.Entry{Index: c.end() + 1, Term: 1, Data: data}
+	if _, err := c.store.ApplyBatch([]state.Entry{entry}); err != nil {
+		return err
+	}
+	c.entries = append(c.entries, entry)
+	c.hashes[entry.Index] = headerOf(c.store).StateHash
+	return nil
+}
+
+func (c *chronicle) end() uint64 { return uint64(len(c.entries)) }
+
+func (c *chronicle) policy(signer jws.Signer, change func(*registry.Policy)) state.Command {
+	next := registry.DefaultPolicy("xz")
+	next.Version = 1
+	next.Accreditation = []jws.Multikey{c.accreditation.Public().Multikey()}
+	if inForce := c.store.Policy(); inForce != nil {
+		next = *inForce
+		next.Version++
+	}
+	next.Iat = c.now.Unix()
+	change(&next)
+
+	signed, err := next.Sign(signer)
+	check(c.t, err)
+	return state.Command{Type: state.PolicyCommand, Bytes: []byte(signed.Compact())}
+}
+
+// operation creates a passport if p is nil, and otherwise rotates its key.
+func (c *chronicle) operation(p *passport) state.Command {
+	next := testkit.Key()
+	content := registry.Content{Act: registry.Create, Country: "xz", Iat: c.now.Unix(),
+		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{next.Public().Multikey()}}}
+	if p == nil {
+		p = &passport{key: next}
+		c.passports = append(c.passports, p)
+	} else {
+		content = registry.Content{Act: registry.Update, ID: p.last.ID, Prev: p.last.Name, Seq: p.last.Seq + 1, Iat: content.Iat,
+			Record: content.Record}
+	}
+
+	op, err := content.Sign(p.key)
+	check(c.t, err)
+	*p = passport{key: next, last: op}
+	return state.Command{Type: state.OperationCommand, Bytes: op.Bytes()}
+}
+
+// zone returns a command that only a checkpoint can prove.
+func (c *chronicle) zone() state.Command {
+	c.zones++
+	version := registry.ZoneVersion{Root: registry.RoleVersion{Version: 1, SHA256: strings.Repeat("a", 64)}}
+	version.Targets = registry.RoleVersion{Version: c.zones, SHA256: version.Root.SHA256}
+	return state.Command{Type: state.ZoneCommand, Bytes: []byte(version.Text())}
+}
+
+func seal() state.Command { return state.SealProposal().Command() }
+
+func verifierOf(t *testing.T, key jws.PrivateKey) string {
+	verifier, err := logsigner.VerifierKey(proof.Origin("registry.example", "xz", 0), key.Public())
+	check(t, err)
+	return verifier
+}
+
+type noteSigner struct {
+	note.Verifier
+	key jws.PrivateKey
+}
+
+func (s noteSigner) Sign(text []byte) ([]byte, error) { return s.key.Sign(text) }
+
+// checkpoint signs the log as it is.
+func (c *chronicle) checkpoint(key jws.PrivateKey) state.Command {
+	verifier, err := note.NewVerifier(verifierOf(c.t, key))
+	check(c.t, err)
+	head := proof.Checkpoint{Origin: verifier.Name()}
+	head.Size, head.Root = c.store.Log().Head()
+	signed, err := note.Sign(&note.Note{Text: head.Text()}, noteSigner{verifier, key})
+	check(c.t, err)
+
+	p, err := state.CheckpointProposal(verifierOf(c.t, key), string(signed))
+	check(c.t, err)
+	return p.Command()
+}
+
+// publish seals the journal and signs it. It returns the seal's time.
+func (c *chronicle) publish() registry.Millis {
+	c.add(seal())
+	sealed := c.now
+	c.add(c.checkpoint(c.logKey))
+	return sealed
+}
+
+func spoiled(command state.Command) state.Command {
+	command.Bytes = bytes.Clone(command.Bytes)
+	i := bytes.LastIndexByte(command.Bytes, '.') + 10
+	if command.Bytes[i] == 'A' {
+		command.Bytes[i] = 'B'
+	} else {
+		command.Bytes[i] = 'A'
+	}
+	return command
+}
+
+func keySource(key jws.PrivateKey) KeySource {
+	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
+		return []ed25519.PublicKey{key.Public().Ed25519()}, nil
+	}
+}
+
+// restoreWith returns a restore of a backup at the first checkpoint, and of change files that end at these indexes and at the last.
+func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixture {
+	files := "0-4"
+	after := uint64(4)
+	for _, end := range append(ends, c.end()) {
+		if after < end && end <= c.end() {
+			files += fmt.Sprintf(" %d-%d", after, end)
+			after = end
+		}
+	}
+
+	f := c.newRestore(c.t, files)
+	f.KeyFiles = nil
+	f.Trust = Trust{Keys: []KeySource{keySource(key)}, HasKey: true}
+	return f
+}
+
+var untilAdvice = regexp.MustCompile(`--until (\S+Z)`)
+
+// followUntil sets the --until that an error advises, and reports whether it advises one.
+func (f *restoreFixture) followUntil(t *testing.T, err error) bool {
+	advice := untilAdvice.FindStringSubmatch(fmt.Sprint(err))
+	if advice == nil {
+		return false
+	}
+	f.Until, err = time.Parse(time.RFC3339, advice[1])
+	check(t, err)
+	return true
+}
+
+func expectRefusal(t *testing.T, f *restoreFixture, parts ...string) error {
+	t.Helper()
+	_, err := f.Run(t.Context())
+	for _, part := range parts {
+		if err == nil || !strings.Contains(err.Error(), part) {
+			t.Fatalf("got %v, want a refusal with %q", err, part)
+		}
+	}
+	return err
+}

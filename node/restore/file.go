@@ -1,0 +1,59 @@
+package restore
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/state"
+)
+
+// This file verifies and reads one change file.
+
+// verify checks that a file is intact and matches its name.
+func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, error) {
+	h, err := archive.ReadChanges(in, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if TimelineOf(h.Incarnation) != f.Timeline {
+		return nil, fmt.Errorf("it is of another registry, or of another restore: node %.40q of country %.8q made it", h.Node, h.Country)
+	}
+	if h.After != f.After || h.Index != f.Last {
+		return nil, fmt.Errorf("it has the Raft entries %d to %d, which its name does not say: it was renamed", h.After+1, h.Index)
+	}
+	return &verifiedFile{path: f.Path(), header: h, before: r.latest}, nil
+}
+
+// read queues the entries of a file that are new, up to Restore.Until.
+func (r *replayer) read(in io.Reader, file *verifiedFile) error {
+	_, err := archive.ReadChanges(in, func(e state.Entry) (err error) {
+		if e.Index <= r.index || r.stopped {
+			return nil
+		}
+
+		batch := &state.Batch{Time: r.latest}
+		if !e.Configuration {
+			if batch, err = state.DecodeBatch(e.Data); err != nil {
+				return err
+			}
+		}
+		if r.isTooLate(batch.Time) {
+			r.stopped = true
+			return nil
+		}
+
+		// An entry's time may lie before that of earlier ones. --until then has to exclude some of those too.
+		before := r.latest
+		if batch.Time <= r.latest {
+			before = max(r.latest-1, file.before)
+		}
+
+		r.index = e.Index
+		r.latest = max(r.latest, batch.Time)
+		return r.entries.add(&fileEntry{Entry: e, batch: batch, file: file, before: before})
+	})
+	return err
+}

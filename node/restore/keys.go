@@ -1,0 +1,90 @@
+package restore
+
+import (
+	"context"
+	"crypto/ed25519"
+	"encoding/base64"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file says which checkpoint keys a restore trusts. Keys are compared without their log's name, because a registry keeps
+// its key over a restore.
+
+// KeySource returns checkpoint keys that the operator trusts for the restored state. It must not believe that state.
+type KeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
+
+// LogKeys is the source of the note verifier keys that belong to logs of the restored country.
+func LogKeys(keys []string) KeySource {
+	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
+		for _, key := range keys {
+			origin, _, _ := strings.Cut(key, "+")
+			if country, _ := proof.SplitOrigin(origin); country == restored.Policy().Country {
+				trusted = append(trusted, publicKeyOf(key))
+			}
+		}
+		return trusted, nil
+	}
+}
+
+// PolicyKeys is the source of the checkpoint keys in the registry's first policy, and in the restored policies that follow from it
+// by their signatures. The chain ends at a new operator's policy, for which only the root zone can vouch.
+func PolicyKeys(first *registry.Policy) KeySource {
+	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
+		keys := slices.Clone(first.Checkpoint)
+		for policy := first; policy.Version < restored.Policy().Version; {
+			next, err := restored.SignedPolicy(policy.Version + 1)
+			if err != nil {
+				return nil, err
+			}
+			if next.Check(policy) != nil || policy.Restricts(next.Signer) {
+				break
+			}
+
+			policy = &next.Policy
+			keys = append(keys, policy.Checkpoint...)
+		}
+		return LogKeys(keys)(ctx, restored)
+	}
+}
+
+// publicKeyOf returns the key in a note verifier key, which has the form ORIGIN+HASH+KEY. It returns nil for any other text.
+func publicKeyOf(verifier string) ed25519.PublicKey {
+	parts := strings.SplitN(verifier, "+", 3)
+	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
+	if len(raw) != 1+ed25519.PublicKeySize {
+		return nil
+	}
+	return raw[1:] // without the algorithm
+}
+
+// keyring asks each source at most once, and only while a key is still unknown. So a restore with the node's own key needs no
+// network.
+type keyring struct {
+	unasked []KeySource
+	keys    []ed25519.PublicKey
+	err     error // of the sources that have failed
+}
+
+func (k *keyring) trusts(ctx context.Context, restored *state.Store, verifier string) bool {
+	key := publicKeyOf(verifier)
+	if key == nil || restored.Policy() == nil {
+		return false
+	}
+
+	for !slices.ContainsFunc(k.keys, func(trusted ed25519.PublicKey) bool { return trusted.Equal(key) }) {
+		if len(k.unasked) == 0 {
+			return false
+		}
+		more, err := k.unasked[0](ctx, restored)
+		k.unasked = k.unasked[1:]
+		k.keys = append(k.keys, more...)
+		k.err = errors.Join(k.err, err)
+	}
+	return true
+}

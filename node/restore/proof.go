@@ -1,0 +1,194 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file decides whether a restored state is proved.
+//
+// Anyone who can write the files can also correct their hashes. A checkpoint is different: its signature covers the log up to its
+// seal. So the last checkpoint needs a trusted key, and each command after its seal must be valid by itself.
+
+var errUnknownKey = errors.New("the last checkpoint is signed by a key that this machine does not know")
+
+// Trust says what a restore demands of its files.
+type Trust struct {
+	Keys []KeySource
+
+	// HasKey means that the operator has named a checkpoint key or a trust file, so the files must have a checkpoint.
+	HasKey bool
+
+	// Test marks a test restore. Without HasKey, it goes on under an unknown key.
+	Test bool
+
+	// Unverified accepts an unknown key, a missing checkpoint, a future time, and writes that only a checkpoint can prove.
+	Unverified bool
+}
+
+// evidence is what a replay has seen so far.
+type evidence struct {
+	signers []signer // a new element for each change of the key
+
+	// The first doubtful command after the last checkpoint's seal: beforeSeal if a later seal follows it, and otherwise afterSeal.
+	// A checkpoint settles only beforeSeal, because commands can stand between a seal and its checkpoint.
+	beforeSeal, afterSeal *finding
+
+	stored *finding // the first bad signature that the state has stored, even if a checkpoint has followed
+}
+
+// signer is a run of checkpoints under one key.
+type signer struct {
+	last   *state.Publication
+	before registry.Millis // a value of --until that excludes the run; 0 if the full backup has its first checkpoint
+}
+
+// finding is a command that a restore accepts only if a checkpoint covers it.
+type finding struct {
+	entry    *fileEntry
+	what     string
+	unproved bool // it may be honest
+}
+
+// addCheckpoint notes a checkpoint that matches the restored log.
+func (e *evidence) addCheckpoint(p *state.Publication, before registry.Millis) {
+	e.beforeSeal = nil
+	if n := len(e.signers); n > 0 && e.signers[n-1].last.Key == p.Key {
+		e.signers[n-1].last = p
+		return
+	}
+	e.signers = append(e.signers, signer{last: p, before: before})
+}
+
+// addResults notes the commands of an applied entry.
+func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust Trust, now time.Time) {
+	if made := entry.batch.Time.Time(); !trust.Unverified && lastbackup.InFuture(made, e.notBefore(now)) {
+		e.note(&finding{entry: entry, what: "is dated in the future, at " + wire.Time(entry.batch.Time).String() +
+			" (check this machine's clock)"})
+	}
+
+	for i, result := range results {
+		switch kind := entry.batch.Commands[i].Type; {
+		case result.BadSignature:
+			bad := &finding{entry: entry, what: fmt.Sprintf("has an invalid signature (%s)", kind)}
+			e.note(bad)
+			if result.Err == nil && e.stored == nil {
+				e.stored = bad
+			}
+		case result.Err != nil && !result.More: // it has changed nothing
+		case kind == state.SealCommand:
+			if e.beforeSeal == nil {
+				e.beforeSeal = e.afterSeal
+			}
+			e.afterSeal = nil
+		case needsCheckpoint(kind) && !trust.Unverified:
+			e.note(&finding{entry: entry, what: fmt.Sprintf("has a write that only a checkpoint can prove (%s)", kind), unproved: true})
+		}
+	}
+}
+
+func (e *evidence) note(f *finding) {
+	if e.afterSeal == nil {
+		e.afterSeal = f
+	}
+}
+
+// notBefore returns now, or the time of the last checkpoint if the registry's clock was ahead.
+func (e *evidence) notBefore(now time.Time) time.Time {
+	if n := len(e.signers); n > 0 && e.signers[n-1].last.Time.After(now) {
+		return e.signers[n-1].last.Time
+	}
+	return now
+}
+
+// needsCheckpoint reports whether only the leader could validate a command, with the root zone.
+func needsCheckpoint(kind state.CommandType) bool {
+	switch kind {
+	case state.SuccessionCommand, state.ZoneCommand, state.ArrivalCommand, state.DepartureCommand, state.ForeignAcceptanceCommand:
+		return true
+	}
+	return false
+}
+
+// prove refuses the restored state, or sets its recovery point.
+func (r *replayer) prove(ctx context.Context) error {
+	trust := r.restore.Trust
+	seen := &r.entries.evidence
+	r.result.Reached = r.result.LastWrite
+
+	if len(seen.signers) == 0 {
+		if !trust.HasKey {
+			return nil // a registry without a log
+		}
+		if !trust.Unverified {
+			return errors.New("the files have no signed checkpoint, so nothing proves them. Nothing was restored. " +
+				"If the registry had published none by then, and nobody else could write the files, add --unverified")
+		}
+		return refuseFirst(seen.beforeSeal, seen.afterSeal)
+	}
+	if err := refuseFirst(seen.beforeSeal, seen.afterSeal); err != nil {
+		return err
+	}
+
+	last := seen.signers[len(seen.signers)-1].last
+	r.result.Reached = wire.Time(registry.MillisOf(last.Time))
+	keys := keyring{unasked: trust.Keys}
+	switch {
+	case keys.trusts(ctx, r.store, last.Key):
+		r.result.Proved = true
+		return nil
+	case trust.Unverified:
+		return refuseFirst(seen.stored)
+	case trust.Test && !trust.HasKey:
+		return nil
+	}
+	return r.refuseKey(ctx, &keys)
+}
+
+// refuseFirst returns the error for the first finding that is not nil, if there is one.
+func refuseFirst(findings ...*finding) error {
+	i := slices.IndexFunc(findings, func(f *finding) bool { return f != nil })
+	if i < 0 {
+		return nil
+	}
+
+	f := findings[i]
+	cause := fmt.Errorf("its Raft entry %d %s, and no trusted checkpoint covers it", f.entry.Index, f.what)
+	err := fmt.Errorf("%w. Nothing was restored. To restore up to that entry, and lose all later changes, add --until %s",
+		&fileError{Path: f.entry.file.path, Err: cause}, wire.Time(f.entry.before))
+	if f.unproved {
+		err = fmt.Errorf("%w. If nobody else could write the files, --unverified restores them all", err)
+	}
+	return err
+}
+
+// refuseKey returns the error for a last checkpoint under an unknown key. It does not print that key, which proves nothing.
+func (r *replayer) refuseKey(ctx context.Context, keys *keyring) error {
+	signers := r.entries.evidence.signers
+	last := signers[len(signers)-1].last
+	hash, _, _ := strings.Cut(strings.TrimPrefix(last.Key, last.Origin+"+"), "+")
+
+	text := fmt.Sprintf("(%.100q)", last.Origin+"+"+hash)
+	if keys.err != nil {
+		text += fmt.Sprintf(", and some keys could not be read (%v)", keys.err)
+	}
+	text += ". Nothing was restored. Give the trust file that the registry had published at that time with --trust FILE"
+
+	for i := len(signers) - 2; i >= 0; i-- {
+		if keys.trusts(ctx, r.store, signers[i].last.Key) {
+			return fmt.Errorf("%w %s. If the registry never had that key, the files are forged: to restore up to the last trusted "+
+				"checkpoint, add --until %s. If the key was the registry's, but no trust file is left, add --unverified",
+				errUnknownKey, text, wire.Time(signers[i+1].before))
+		}
+	}
+	return fmt.Errorf("%w %s. If no trust file is left, and nobody else could write the files, add --unverified", errUnknownKey, text)
+}

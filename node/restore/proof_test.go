@@ -1,0 +1,216 @@
+package restore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func TestRecoveryPointIsLastCheckpoint(t *testing.T) {
+	c := newChronicle(t, state.MaxLevel)
+	c.add(c.operation(nil))
+	sealed := c.publish()
+	c.add(c.operation(c.passports[0]))
+
+	done, err := c.restoreWith(c.logKey).Run(t.Context())
+	if err != nil || !done.Proved || registry.Millis(done.Reached) != sealed || registry.Millis(done.LastWrite) != c.now ||
+		done.State.StateHash != c.hashes[c.end()] {
+		t.Errorf("got %+v, %v; want all writes, and the recovery point %d", done, err, sealed)
+	}
+}
+
+func TestUnknownKeyIsRefused(t *testing.T) {
+	c := newChronicle(t, state.MaxLevel)
+	f := c.restoreWith(testkit.Key())
+	expectRefusal(t, f, "does not know", "--trust", "--unverified")
+
+	otherCountry := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xa+", 1)
+	laterEpoch := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xz/1795000000000+", 1)
+	for name, test := range map[string]struct {
+		trust          Trust
+		passes, proved bool
+	}{
+		"another country's log":         {Trust{Keys: []KeySource{LogKeys([]string{otherCountry})}, HasKey: true}, false, false},
+		"the key under another epoch":   {Trust{Keys: []KeySource{LogKeys([]string{laterEpoch})}, HasKey: true}, true, true},
+		"no key":                        {Trust{}, false, false},
+		"--unverified":                  {Trust{Unverified: true}, true, false},
+		"a test restore without a key":  {Trust{Test: true}, true, false},
+		"a test restore with other key": {Trust{Keys: f.Trust.Keys, HasKey: true, Test: true}, false, false},
+	} {
+		f.Trust = test.trust
+		if done, err := f.Run(t.Context()); (err == nil) != test.passes || done.Proved != test.proved {
+			t.Errorf("%s: got proved: %t, %v; want %+v", name, done.Proved, err, test)
+		}
+	}
+}
+
+func TestFilesWithoutCheckpointNeedUnverified(t *testing.T) {
+	h := newHistory(t)
+	f := h.newRestore(t, "0-3 3-6")
+	f.Trust.HasKey = true
+	expectRefusal(t, f, "no signed checkpoint", "--unverified")
+
+	f.Trust.Unverified = true
+	h.expectState(t, f, 6)
+}
+
+// A key that a policy lists counts only if the policies lead to it from the operator's own file.
+func TestPolicyKeysFollowSignatures(t *testing.T) {
+	clerk := testkit.Key()
+	for name, trusted := range map[string]bool{"the operator": true, "a restricted key": false, "another operator": false} {
+		c := newChronicle(t, state.MaxLevel)
+		first := c.store.Policy()
+		c.add(c.policy(c.accreditation, func(p *registry.Policy) {
+			p.Accreditation = append(slices.Clone(p.Accreditation), clerk.Public().Multikey())
+			p.Service = []jws.Multikey{clerk.Public().Multikey()}
+		}))
+
+		c.logKey = testkit.Key()
+		signer := map[string]jws.PrivateKey{"the operator": c.accreditation, "a restricted key": clerk, "another operator": testkit.Key()}[name]
+		rotation := c.policy(signer, func(p *registry.Policy) {
+			p.Checkpoint = []string{verifierOf(t, c.logKey)}
+			if name == "another operator" {
+				p.Accreditation = []jws.Multikey{signer.Public().Multikey()}
+			}
+		})
+		if name == "another operator" {
+			rotation.Type = state.SuccessionCommand
+		}
+		c.add(rotation)
+		c.publish()
+
+		f := c.restoreWith(testkit.Key())
+		f.Trust.Keys = []KeySource{PolicyKeys(first)}
+		if _, err := f.Run(t.Context()); (err == nil) != trusted || c.store.Policy().Version != 3 {
+			t.Errorf("signed by %s: got %v at policy %d, want trusted: %t", name, err, c.store.Policy().Version, trusted)
+		}
+	}
+}
+
+func TestBadEntryAfterSealIsRefused(t *testing.T) {
+	for name, forge := range map[string]func(c *chronicle){
+		"after the checkpoint": func(c *chronicle) {
+			c.add(c.checkpoint(c.logKey))
+			c.add(spoiled(c.operation(c.passports[0])))
+		},
+		"before the checkpoint": func(c *chronicle) {
+			c.add(spoiled(c.operation(c.passports[0])))
+			c.add(c.checkpoint(c.logKey))
+		},
+		"backdated": func(c *chronicle) {
+			c.add(c.checkpoint(c.logKey))
+			c.now -= 2000
+			c.add(spoiled(c.operation(c.passports[0])))
+		},
+		"in the future": func(c *chronicle) {
+			c.add(c.checkpoint(c.logKey))
+			c.now = registry.MillisOf(timeOf(70))
+			c.add(state.TickProposal().Command())
+		},
+		"under the forger's checkpoint": func(c *chronicle) {
+			c.add(c.checkpoint(c.logKey))
+			c.add(spoiled(c.operation(c.passports[0])))
+			c.add(seal())
+			c.add(c.checkpoint(testkit.Key()))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newChronicle(t, 7) // which would store the bad signature
+			c.add(c.operation(nil))
+			c.add(seal())
+			forge(c)
+
+			f := c.restoreWith(c.logKey)
+			f.Trust.Unverified = true
+			if name != "in the future" {
+				expectRefusal(t, f, "invalid signature")
+			}
+
+			f.Trust.Unverified = false
+			err := expectRefusal(t, f, "Nothing was restored", "--until")
+			for tries := 0; tries < 2 && f.followUntil(t, err); tries++ {
+				_, err = f.Run(t.Context())
+			}
+			check(t, err)
+			if view, err := f.store.Record(c.passports[0].last.ID); err != nil || view.Seq != 0 {
+				t.Errorf("got %+v, %v; want the passport as it was created", view, err)
+			}
+		})
+	}
+}
+
+// An honest registry below version 8 may have stored a bad signature. A trusted checkpoint shows that the files are not at fault.
+func TestBadEntryUnderTrustedCheckpointIsRestored(t *testing.T) {
+	c := newChronicle(t, 7)
+	c.add(spoiled(c.operation(nil)))
+	c.publish()
+	c.expectState(t, c.restoreWith(c.logKey), c.end())
+}
+
+func TestAdvisedUntilOpensNoRefusedFile(t *testing.T) {
+	c := newChronicle(t, state.MaxLevel)
+	good := c.add(c.operation(nil))
+	c.now -= 5000
+	c.add(c.operation(nil)) // valid, and backdated
+	c.now += 10_000
+	c.add(c.operation(nil))
+
+	f := c.newRestore(t, fmt.Sprintf("0-4 4-%d %[1]d-%d:wrong-hash", good, c.end()))
+	f.Trust.Keys = []KeySource{keySource(c.logKey)}
+	f.followUntil(t, expectRefusal(t, f, "does not continue this backup", "--until"))
+	c.expectState(t, f, good)
+}
+
+func TestRestoreEndsBeforeWriteThatNeedsCheckpoint(t *testing.T) {
+	c := newChronicle(t, state.MaxLevel)
+	first := c.add(c.zone())
+	sealIndex := c.add(seal())
+	sealed := c.now
+	c.add(c.zone()) // between the seal and its checkpoint
+	c.add(c.checkpoint(c.logKey))
+	c.add(c.operation(nil))
+
+	f := c.restoreWith(c.logKey, first)
+	done, err := f.Run(t.Context())
+	if err != nil || done.Index != sealIndex || registry.Millis(done.Reached) != sealed || !strings.Contains(fmt.Sprint(done.Warnings), "left out: 2") {
+		t.Fatalf("got %+v, %v; want the index %d, and two writes left out", done, err, sealIndex)
+	}
+
+	c.now += 60_000
+	c.add(c.operation(nil))
+	f = c.restoreWith(c.logKey, first)
+	f.followUntil(t, expectRefusal(t, f, "only a checkpoint can prove", "--until", "--unverified"))
+	if done, err := f.Run(t.Context()); err != nil || done.Index > sealIndex {
+		t.Errorf("with --until: got the index %d, %v; want at most %d", done.Index, err, sealIndex)
+	}
+
+	f.Until = time.Time{}
+	f.Trust.Unverified = true
+	c.expectState(t, f, c.end())
+
+	c.publish()
+	c.expectState(t, c.restoreWith(c.logKey, first), c.end())
+}
+
+// A busy leader puts a seal and its clients' writes into one entry.
+func TestRestoreEndsAtSealWithinEntry(t *testing.T) {
+	c := newChronicle(t, state.MaxLevel)
+	for range 3 {
+		c.add(c.zone(), seal(), c.zone())
+		c.add(c.checkpoint(c.logKey))
+	}
+
+	f := c.restoreWith(c.logKey)
+	done, err := f.Run(t.Context())
+	published := c.store.Log().Published()
+	if err != nil || !done.Proved || f.store.NextPosition() != uint64(published.Size) || !strings.Contains(fmt.Sprint(done.Warnings), "left out: 1") {
+		t.Errorf("got %+v, %v; want the %d entries of the last checkpoint", done, err, published.Size)
+	}
+}

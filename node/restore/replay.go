@@ -1,0 +1,218 @@
+// Package restore restores a registry: it chooses a backup, and applies the change files to its state. Applying
+// entries is deterministic, so this reproduces the registry's state. Each file carries a state hash that detects
+// accidents, and the last signed checkpoint detects forgeries (proof.go).
+//
+// Package backups names the files, and node/archive has their format. Start with Restore.Run.
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Result describes how far a restore got.
+type Result struct {
+	Backup    archive.Header
+	State     archive.Header // after the replay
+	Files     int            // how many change files were applied, in whole or in part
+	Index     uint64         // of the state's last entry
+	Reached   wire.Time      // the recovery point: the time of the last checkpoint, or LastWrite if there is none
+	Proved    bool           // that checkpoint has a trusted key
+	LastWrite wire.Time      // the latest time of an entry in the state
+	Warnings  []string
+}
+
+// errTooLate says that the backup itself is past Restore.Until.
+var errTooLate = errors.New("take an earlier backup")
+
+// fileError means that a file passed verification but failed when it was applied. A new replay without it may succeed.
+type fileError struct {
+	Path string
+	Err  error
+
+	before registry.Millis // see verifiedFile
+}
+
+func (e *fileError) Error() string { return e.Path + ": " + e.Err.Error() }
+func (e *fileError) Unwrap() error { return e.Err }
+
+// run applies the changes that follow a backup to the backup's state. It keeps only the file names and a few entries in
+// memory. After an error, the state must be discarded. Where changes are lost, the error names the last reachable time.
+func (r *replayer) run(ctx context.Context) error {
+	r.index, _ = r.store.Applied()
+	r.latest = r.store.LastTime()
+	if r.isTooLate(r.latest) {
+		return fmt.Errorf("the backup has entries up to %s, which is after --until: %w", wire.Time(r.latest), errTooLate)
+	}
+
+	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
+	checkpoint, err := r.store.Log().Latest()
+	if err != nil {
+		return err
+	}
+	if checkpoint != nil {
+		r.entries.evidence.addCheckpoint(checkpoint, 0)
+	}
+
+	err = r.replay(ctx)
+	r.result.Index, _ = r.store.Applied()
+	r.result.Files = r.entries.files
+	r.result.LastWrite = wire.Time(r.entries.lastTime)
+	if err != nil {
+		return err
+	}
+	return r.prove(ctx)
+}
+
+// replay applies the change files, and checks that none is missing.
+func (r *replayer) replay(ctx context.Context) error {
+	own, foreign := sortOut(r.files, r.store.Incarnations(), r.result.Backup.Created)
+	r.foreign = foreign
+	if err := r.applyAll(ctx, own); err != nil {
+		return err
+	}
+
+	leftOut, err := r.entries.finish()
+	if err != nil {
+		return r.advise(err)
+	}
+	last := r.entries.last
+	switch {
+	case leftOut > 0:
+		first := r.entries.waiting[0]
+		r.warn("writes that are left out: %d, from %s to %s. The first of them depends on the root zone, and no checkpoint covers it. "+
+			"To keep them, if nobody else could write the files, reset the node and restore again with --unverified",
+			leftOut, wire.Time(first.batch.Time), wire.Time(r.latest))
+	case last != nil && !last.isLastOfFile():
+		r.warn("--until lies within a file, which has a hash only for its end: the state after Raft entry %d is not compared",
+			last.file.header.After)
+	}
+
+	if !r.hasReachedUntil() {
+		if err := r.checkComplete(own); err != nil {
+			return err
+		}
+		if !r.restore.Until.IsZero() {
+			r.warn("the change files end before --until")
+		}
+		if last != nil && last.file.header.Stale {
+			r.warn("node %s was cut off when it made the last file: other nodes may have later changes", last.file.header.Node)
+		}
+	}
+
+	for _, bad := range r.unusable {
+		if bad.last <= r.index || r.stopped {
+			r.warn("%v. Other files had its changes", bad.err)
+		}
+	}
+	return nil
+}
+
+// sortOut returns the files of the backup's timeline, and the files of unknown timelines that are no older than the backup.
+// It drops all others, which are left over from before an earlier restore.
+func sortOut(all []backups.ChangeFile, incarnations state.Incarnations, created time.Time) (own, foreign []backups.ChangeFile) {
+	known := Lineage(incarnations)
+	for _, f := range all {
+		i := slices.Index(known, f.Timeline)
+		switch {
+		case i >= 0 && i == len(known)-1:
+			own = append(own, f)
+		case i < 0 && !f.Time.Before(created.Truncate(time.Second)):
+			foreign = append(foreign, f)
+		}
+	}
+	return own, foreign
+}
+
+type replayer struct {
+	restore *Restore
+	files   []backups.ChangeFile // those of several nodes may overlap
+	store   *state.Store
+	result  *Result
+
+	foreign  []backups.ChangeFile // see sortOut
+	entries  entryQueue
+	index    uint64          // of the last entry that was read; it may still be queued
+	latest   registry.Millis // the latest time up to that entry
+	stopped  bool            // the replay reached an entry after Restore.Until
+	unusable []unusableFile
+
+	postponed map[string]bool // the paths of files that were already postponed: see backups.IsPostponed
+	suspects  map[string]bool // the series of the nodes that have a failed file
+}
+
+// unusableFile is a file that has failed its check. Another node's file may have the same entries.
+type unusableFile struct {
+	path string
+	last uint64
+	err  error
+}
+
+// checkComplete returns an error if the files show that the registry had writes after the restored state.
+func (r *replayer) checkComplete(own []backups.ChangeFile) error {
+	needed := slices.DeleteFunc(slices.Clone(r.unusable), func(bad unusableFile) bool { return bad.last <= r.index })
+	if i := slices.IndexFunc(needed, func(bad unusableFile) bool { return backups.IsUnreadable(bad.err) }); i >= 0 {
+		return r.advise(needed[i].err)
+	}
+	if len(needed) > 0 {
+		return r.advise(needed[0].err)
+	}
+
+	for _, f := range own {
+		if f.After > r.index {
+			return r.advise(fmt.Errorf("the change files have a gap: none has the Raft entries %d to %d, before %s: "+
+				"take a later backup if there is one, or add another node's directory with --changes", r.index+1, f.After, f.Path()))
+		}
+	}
+
+	if len(r.foreign) > 0 {
+		return r.advise(errors.New("this backup's timeline may be abandoned"))
+	}
+	if len(own) == 0 && len(r.files) > 0 {
+		return errors.New("no change file is of this backup's registry: check the directory of --changes. Nothing was restored")
+	}
+	return nil
+}
+
+// advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost, and not for a
+// full disk, a missing key or a later timeline.
+func (r *replayer) advise(err error) error {
+	until := wire.Time(r.latest)
+	if refused, ok := errors.AsType[*fileError](err); ok {
+		until = wire.Time(refused.before)
+	}
+
+	switch {
+	case errors.Is(err, registry.Unavailable) && backups.IsUnreadable(err):
+		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: run the command again when the bucket works. "+
+			"If only this file stays unreadable, --until %s restores without it, and loses all later changes", err, until)
+	case errors.Is(err, registry.Unavailable) || backups.IsUnreadable(err):
+		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: remove the cause, and run the command again", err)
+	case len(r.foreign) > 0:
+		return fmt.Errorf("%w. Nothing was restored. %s is of another registry, or from after a later restore or recovery. "+
+			"Name the directory in place of the backup, so that the command chooses", err, r.foreign[0].Path())
+	}
+	return fmt.Errorf("%w. Nothing was restored. To restore up to the last time that can be reached, and lose all later changes, "+
+		"add --until %s", err, until)
+}
+
+// hasReachedUntil reports whether the replay may open no further file. A refused file can backdate its entries, so their times
+// must not decide that.
+func (r *replayer) hasReachedUntil() bool { return r.stopped || r.isTooLate(r.latest+1) }
+
+func (r *replayer) isTooLate(t registry.Millis) bool {
+	return !r.restore.Until.IsZero() && t.Time().After(r.restore.Until)
+}
+
+func (r *replayer) warn(format string, args ...any) {
+	r.result.Warnings = append(r.result.Warnings, fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,301 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file gets a node without data into a cluster. Either the founding members (Config.Nodes) bootstrap a new cluster
+// together, or the leader of an existing cluster admits the node as a non-voter. To find out which, the node sends each
+// peer a hello, a call that returns the peer's status. Hello.Begun means that the peer's cluster has run.
+
+// Poll is the longest interval at which a waiting node polls its peers. A node without data polls at least every
+// quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
+// and that leader would demote it to a non-voter.
+const Poll = 300 * time.Millisecond
+
+// bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
+// part in Raft at once (Ready.TakesPart).
+//
+// A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it.
+// A founding member whose disk was replaced has the same settings and no data, but it may have acknowledged entries
+// on which a majority depends. By voting again it could undo them. So a node without data first polls its peers
+// (DESIGN 9, "bootstrap-expect"):
+//   - If all founding members answer, none has data, and no member of an existing cluster contacts them for
+//     Config.FoundingWait, they bootstrap a cluster. All of them write the same first entry. A node that knows of an
+//     earlier founding (Config.Founded) keeps waiting instead. With Config.FoundingRequested, they also wait for an operator.
+//   - If any node has data, a cluster exists. Its leader demotes this node to a non-voter before this node starts
+//     Raft. The leader promotes it again once it has caught up, like every new member.
+//   - Otherwise this node waits.
+//
+// A node whose data were rolled back to an older copy has also lost writes that it acknowledged. Package cluster
+// detects that. Such a node is admitted like a node without data, but it never bootstraps a cluster. For a node that
+// was restored from a backup, see restoreRecord.
+func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err error) {
+	empty, err := b.data.empty()
+	if err != nil {
+		return false, err
+	}
+
+	if b.cfg.Net == nil {
+		if err := b.data.startRestoredAlone(); err != nil {
+			return false, err
+		}
+		if empty {
+			if err := b.awaitOperator(ctx); err != nil {
+				return false, err
+			}
+		}
+		self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(b.cfg.Name), Address: raft.ServerAddress(b.cfg.Name)}
+		return true, bootstrap(b.data.Log, b.data.State, []raft.Server{self})
+	}
+
+	if err := b.others.connect(); err != nil {
+		return false, err
+	}
+	rolledBack := b.data.own.Forgot
+	if !empty && !rolledBack {
+		// The usual restart. It waits only if the data were just restored from a backup.
+		return false, b.awaitRestored(ctx)
+	}
+
+	err = b.awaitCluster(ctx, empty)
+	return err == nil, err
+}
+
+// awaitCluster polls the peers until this node has bootstrapped a cluster or has been admitted to one. empty is false
+// if the node has rolled-back data.
+func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
+	reported := ""
+	var quiet quietTimer
+	for {
+		waitingFor, canBootstrap, err := b.findCluster(ctx)
+		if err != nil {
+			return err
+		}
+
+		quietFor := quiet.observe(canBootstrap, time.Now())
+		if canBootstrap {
+			waitingFor = b.bootstrapBlocker(empty, quietFor)
+			if waitingFor == "" {
+				return bootstrap(b.data.Log, b.data.State, configurationOf(b.cfg.Nodes).Servers)
+			}
+		}
+		if waitingFor == "" {
+			return nil // admitted as a non-voter, so no majority depends on this node
+		}
+
+		if waitingFor != reported {
+			reported = waitingFor
+			b.cfg.OnWait(waitingFor)
+		}
+		if !timeutil.Sleep(ctx, min(Poll, b.cfg.HeartbeatTimeout/4)) {
+			return ctx.Err()
+		}
+	}
+}
+
+// bootstrapBlocker returns what this node must still wait for, although its peers have been ready to bootstrap for
+// the time quietFor. It returns "" if the node may bootstrap.
+func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) string {
+	switch {
+	case !empty:
+		return "a node that has data: this node has an older copy, and the others have none"
+	case b.cfg.Founded:
+		return "a member of its registry: this node has run before and has no data now, so it founds no second registry"
+	case !b.mayFound():
+		return waitingForOperator
+	case quietFor < b.cfg.FoundingWait:
+		return "a few seconds, in case this registry exists already: if no node of it calls, this one founds it"
+	}
+	return ""
+}
+
+// isFounder reports whether this node is one of the founding members.
+func (b *startup) isFounder() bool {
+	return slices.ContainsFunc(b.cfg.Nodes, func(p peerrpc.Peer) bool { return p.Name == b.cfg.Name })
+}
+
+// samePeers reports whether a and b list the same peers, in any order.
+func samePeers(a, b []peerrpc.Peer) bool {
+	byName := func(x, y peerrpc.Peer) int { return strings.Compare(x.Name, y.Name) }
+	a = slices.Clone(a)
+	b = slices.Clone(b)
+	slices.SortFunc(a, byName)
+	slices.SortFunc(b, byName)
+	return slices.Equal(a, b)
+}
+
+// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority,
+// it also stores the members that were dropped then, whose Raft messages this node must ignore. It runs before Raft
+// starts.
+func (b *startup) storeAdmission(admission AdmitReply) error {
+	if err := b.data.storeReceivedRecovery(admission.Recovered); err != nil {
+		return err
+	}
+
+	storedTerm, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
+	if err != nil && !notFound(err) {
+		return err
+	}
+	if storedTerm < admission.Term {
+		if err := b.data.Log.SetUint64(raftlog.KeyCurrentTerm, admission.Term); err != nil {
+			return err
+		}
+	}
+
+	// The identity record, which marks the data as this node's and clears the rolled-back flag, is written last. After a
+	// crash before this write, the node asks for admission again.
+	return b.data.setIdentity(admission.Term)
+}
+
+// findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
+//   - canBootstrap is true: no cluster exists, and all founding members are ready to bootstrap one.
+//   - waitingFor is not empty: the node must wait, and waitingFor says for what.
+//   - All results are zero: the node was admitted to a cluster and may start Raft.
+//   - An error: waiting does not help.
+func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootstrap bool, err error) {
+	replies := b.others.pollNodes(ctx, b.nodesToPoll(), b.requestAdmission)
+	if err := ctx.Err(); err != nil {
+		return "", false, err
+	}
+	if i := slices.IndexFunc(replies, func(reply Answer) bool { return reply.admitted }); i >= 0 {
+		return "", false, b.storeAdmission(replies[i].admission)
+	}
+
+	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply Answer) bool { return reply.Hello.FoundingRequested })
+
+	var missing errtext.List
+	var refusals []string // of the nodes that did not admit this one
+	runningPeer := ""     // a node whose cluster has run
+	forbidden := ""       // why that cluster refuses to admit this node
+	mismatch := ""        // describes a node that has another list of founding members
+	for _, reply := range replies {
+		switch {
+		// ErrTwin: another process runs under this node's name. If this node's data are rolled back (Forgot), they are a
+		// copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
+		case errors.Is(reply.Err, peerrpc.ErrTwin) && b.data.own.Forgot:
+			return "", false, b.data.CopyError()
+		case errors.Is(reply.Err, peerrpc.ErrTwin):
+			missing.Add(fmt.Sprintf("%s (%v)", reply.Peer.Name, reply.Err), nil)
+		case reply.Err != nil:
+			missing.Add(reply.Peer.Name, reply.Err)
+		case reply.Hello.Begun && reply.Hello.Level > state.MaxLevel:
+			return "", false, registry.Errorf(registry.Invalid,
+				"node %s, which runs version %s, is at cluster version %d, but this node's version %s supports only up to %d: "+
+					"upgrade this node first",
+				reply.Peer.Name, reply.Hello.Version, reply.Hello.Level, b.cfg.Version, state.MaxLevel)
+		case reply.Hello.Begun:
+			runningPeer = reply.Peer.Name
+			refusals = append(refusals, fmt.Sprintf("%s: %v", reply.Peer.Name, reply.refused))
+			if errors.Is(reply.refused, registry.Forbidden) {
+				forbidden = reply.refused.Error()
+			}
+		case b.isFounder() && !samePeers(reply.Hello.Nodes, b.cfg.Nodes):
+			mismatch = fmt.Sprintf("node %s was told the founding members %v, and this node %v: expected the same",
+				reply.Peer.Name, reply.Hello.Nodes, b.cfg.Nodes)
+		}
+	}
+
+	switch {
+	case forbidden != "":
+		return "an operator: " + forbidden, false, nil
+	case runningPeer != "":
+		waitingFor = fmt.Sprintf("a leader of the cluster that %s belongs to", runningPeer)
+		if missing.Len() > 0 {
+			return waitingFor + ": there is no answer from " + missing.String(), false, nil
+		}
+		return errtext.WithDetails(waitingFor, refusals...), false, nil
+	case mismatch != "":
+		return errtext.WithDetails("the same setting 'node' on all founding members", mismatch), false, nil
+	case missing.Len() > 0 && !b.isFounder():
+		return "dcann cluster join on a member, or the other nodes: " + missing.String(), false, nil
+	case missing.Len() > 0:
+		return "the other nodes: " + missing.String(), false, nil
+	case !b.isFounder():
+		return errtext.WithDetails("a cluster to be begun by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
+	}
+	return "", true, nil
+}
+
+// bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty.
+// Unlike raft.BootstrapCluster, it can be repeated after a crash between its steps.
+//
+// A node that bootstraps alone continues in a random, high term. Other nodes may join it later. If it then loses its data
+// while they are down, it bootstraps a second cluster. Raft takes entries with the same index and term to be equal, so the
+// two clusters must not share terms.
+func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
+	index, _ := st.Applied()
+	last, err := log.LastIndex()
+	if err != nil || index > 0 || last > 0 {
+		return err
+	}
+
+	if term, err := log.GetUint64(raftlog.KeyCurrentTerm); err == nil && term > 1 {
+		return nil // the node has voted in an existing cluster
+	}
+	if err := log.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil {
+		return err
+	}
+
+	data := raft.EncodeConfiguration(raft.Configuration{Servers: servers})
+	first := &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: data, AppendedAt: time.Now()}
+	if err := log.StoreLog(first); err != nil {
+		return err
+	}
+
+	// Several founders need no random term: they bootstrap again only if all of them have lost their data.
+	if len(servers) > 1 {
+		return nil
+	}
+	// The high term is written last. If a crash left it without the log entry, the check for term > 1 above would skip the
+	// bootstrap at the next start.
+	return log.SetUint64(raftlog.KeyCurrentTerm, distantTerm(1))
+}
+
+// requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.
+func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) Answer {
+	reply := Greeting(b.sendHello).askForVoters(ctx, p)
+	if reply.Err != nil || !reply.Hello.Begun || reply.Hello.Level > state.MaxLevel {
+		return reply
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+	defer cancel()
+	reply.refused = b.others.Call(ctx, p.Name, peerrpc.MethodAdmit, AdmitRequest{Process: b.others.Process}, &reply.admission)
+	reply.admitted = reply.refused == nil
+	return reply
+}
+
+// quietTimer measures for how long the founding members have been ready to bootstrap without interruption.
+type quietTimer struct{ since time.Time }
+
+// observe records whether the cluster could be bootstrapped now, and returns for how long that has been true. The timer
+// restarts if a founding member was unreachable, because members of an existing cluster may have contacted that node.
+func (s *quietTimer) observe(ready bool, now time.Time) time.Duration {
+	switch {
+	case !ready:
+		s.since = time.Time{}
+		return 0
+	case s.since.IsZero():
+		s.since = now
+	}
+	return now.Sub(s.since)
+}
+
+// nodesToPoll returns the nodes that a node without data polls: the founding members in its settings, and the peers
+// that it has learned of from other nodes.
+func (b *startup) nodesToPoll() []peerrpc.Peer { return slices.Concat(b.cfg.Nodes, b.others.Told()) }

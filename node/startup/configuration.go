@@ -1,0 +1,71 @@
+package startup
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// configurationOf returns a Raft configuration in which all members are voters. It is sorted by name, so that all
+// founding members write the same first log entry.
+func configurationOf(members []peerrpc.Peer) raft.Configuration {
+	var conf raft.Configuration
+	for _, p := range members {
+		voter := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(p.Name), Address: raft.ServerAddress(p.Address)}
+		conf.Servers = append(conf.Servers, voter)
+	}
+	slices.SortFunc(conf.Servers, func(a, b raft.Server) int { return strings.Compare(string(a.ID), string(b.ID)) })
+	return conf
+}
+
+// peersOf returns the names and addresses of the members of c.
+func peersOf(c raft.Configuration) []peerrpc.Peer {
+	peers := make([]peerrpc.Peer, 0, len(c.Servers))
+	for _, s := range c.Servers {
+		peers = append(peers, peerrpc.Peer{Name: string(s.ID), Address: string(s.Address)})
+	}
+	return peers
+}
+
+// SoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
+func SoleVoter(c raft.Configuration, name string) bool {
+	voters := 0
+	isVoter := false
+	for _, s := range c.Servers {
+		if s.Suffrage == raft.Voter {
+			voters++
+			isVoter = isVoter || s.ID == raft.ServerID(name)
+		}
+	}
+	return isVoter && voters == 1
+}
+
+// hasOtherVoters reports whether c has a voter other than name.
+func hasOtherVoters(c raft.Configuration, name string) bool {
+	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool {
+		return s.Suffrage == raft.Voter && s.ID != raft.ServerID(name)
+	})
+}
+
+// IsMember reports whether c has a node of this name.
+func IsMember(c raft.Configuration, name string) bool {
+	for _, s := range c.Servers {
+		if s.ID == raft.ServerID(name) {
+			return true
+		}
+	}
+	return false
+}
+
+// VotersAmong returns the names of the voters in conf.
+func VotersAmong(conf raft.Configuration) (names []string) {
+	for _, s := range conf.Servers {
+		if s.Suffrage == raft.Voter {
+			names = append(names, string(s.ID))
+		}
+	}
+	return names
+}

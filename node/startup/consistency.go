@@ -1,0 +1,61 @@
+package startup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/fsm"
+)
+
+// checkLogMatchesState refuses a Raft log and a state that do not belong together.
+func (d *Data) checkLogMatchesState() error {
+	durable, err := d.State.DurableIndex()
+	if err != nil {
+		return err
+	}
+	_, term := d.State.Applied()
+	return d.Log.CheckFits(durable, term)
+}
+
+// alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
+// run before anything else uses the log or the state.
+func (d *Data) alignLogWithSnapshot() error {
+	snapshotIndex, snapshotTerm, installed := d.StateDir.Received()
+	index, term := d.State.Applied()
+	if !installed || index != snapshotIndex || term != snapshotTerm {
+		return nil // the state was not installed, or the node has applied entries since
+	}
+	return d.Log.FitTo(index, term)
+}
+
+// invalidStateFile is a file beside the Raft log. It marks a state that failed the consistency check between the nodes,
+// and holds the name of the state's directory and the reason. Without the file, a restarted node would serve that state
+// again until the next check.
+const invalidStateFile = "unfit"
+
+// MarkUnfit marks the current state as invalid (unfit), so that the node refuses to start on that state again.
+func (d *Data) MarkUnfit(why error) error {
+	return vfsutil.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
+}
+
+// CheckFit returns an error if MarkUnfit has marked the current state as invalid. If another state has been installed
+// since, it removes the mark.
+func CheckFit(dir string, stateDir *fsm.Dir) error {
+	path := filepath.Join(dir, invalidStateFile)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if name, why, _ := strings.Cut(string(text), "\n"); name == stateDir.Name() {
+		return fmt.Errorf("an earlier run marked this node's data as invalid: %s (to start with it anyway, remove %s)", why, path)
+	}
+	return os.Remove(path)
+}

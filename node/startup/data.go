@@ -1,0 +1,239 @@
+package startup
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/boltlog"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/state"
+)
+
+// Data is a node's persistent data: the Raft log, the state, and a few small records stored beside the log.
+type Data struct {
+	Log      *raftlog.Log
+	State    *state.Store
+	StateDir *fsm.Dir // nil if this node cannot install snapshots
+	Reaches  *Reaches // the last entry that each member is known to have applied
+
+	node     string        // name of the node
+	dir      string        // directory of the Raft log
+	own      identity      // the stored record of which node owns these data; does not change while Raft runs
+	scrubbed atomic.Uint64 // see Scrubbed
+}
+
+// OpenData opens the Raft log that belongs to the state st. It refuses the data of another node. fail is called
+// with the cause if the log can no longer be written.
+func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*Data, error) {
+	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
+	if err != nil {
+		return nil, err
+	}
+
+	d := &Data{node: cfg.Name, dir: cfg.Dir, Log: log, State: st, StateDir: stateDir, Reaches: readReaches(cfg.Dir)}
+	if err := d.load(); err != nil {
+		return nil, errors.Join(err, log.Close())
+	}
+	return d, nil
+}
+
+// load reads the records beside the newly opened log.
+func (d *Data) load() error {
+	scrubbed, err := readScrubbed(d.dir)
+	if err != nil {
+		return err
+	}
+	d.scrubbed.Store(scrubbed)
+
+	// The log's file may be new, and its directory entry must survive a crash.
+	if err := vfsutil.SyncDir(vfs.Default, d.dir); err != nil {
+		return err
+	}
+	return d.checkIdentity()
+}
+
+// empty reports whether both the log and the state are empty.
+func (d *Data) empty() (bool, error) {
+	index, _ := d.State.Applied()
+	last, err := d.Log.LastIndex()
+	return index == 0 && last == 0, err
+}
+
+// HasBegun reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
+func (d *Data) HasBegun() (bool, error) {
+	index, _ := d.State.Applied()
+	last, err := d.Log.LastIndex()
+	return max(index, last) > bootstrapIndex, err
+}
+
+// bootstrapIndex is the index of the bootstrap entry, the first configuration of a cluster.
+const bootstrapIndex = 1
+
+// LogEnd returns index and term of the last entry that this node holds, in its log or in its state.
+func (d *Data) LogEnd() (index, term uint64) {
+	index, term = d.State.Applied()
+	last, err := d.Log.LastIndex()
+	if err != nil || last <= index {
+		return index, term
+	}
+
+	var l raft.Log
+	if err := d.Log.GetLog(last, &l); err != nil {
+		return index, term
+	}
+	return last, l.Term
+}
+
+// CommittedMembers returns the members in the newest committed configuration, and the index of its entry. The
+// state keeps them.
+func (d *Data) CommittedMembers() ([]raft.Server, uint64) {
+	data, index := d.State.Configuration()
+	if len(data) == 0 {
+		return nil, 0
+	}
+	return raft.DecodeConfiguration(data).Servers, index
+}
+
+// Members returns CommittedMembers as a configuration.
+func (d *Data) Members() raft.Configuration {
+	servers, _ := d.CommittedMembers()
+	return raft.Configuration{Servers: servers}
+}
+
+// IsNonvoter reports whether name is a non-voting member in the committed configuration. Raft may already be using a
+// newer configuration, but that one can still be rolled back.
+func (d *Data) IsNonvoter(name string) bool {
+	servers, _ := d.CommittedMembers()
+	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
+	return i >= 0 && servers[i].Suffrage != raft.Voter
+}
+
+// RemovedByOwnState reports whether the configuration in the node's own state excludes the node. Use the result only while
+// the node has no leader. A new member that catches up from a leader replays configurations from before it joined, and
+// would seem removed.
+func (d *Data) RemovedByOwnState() bool {
+	members := d.Members()
+	return len(members.Servers) > 0 && !IsMember(members, d.node)
+}
+
+// configurations returns the configuration of the state, then the later ones in the log. Raft must not be
+// running.
+func (d *Data) configurations() ([]raft.Configuration, error) {
+	all := []raft.Configuration{d.Members()}
+
+	applied, _ := d.State.Applied()
+	first, err := d.Log.FirstIndex()
+	if err != nil {
+		return nil, err
+	}
+	last, err := d.Log.LastIndex()
+	if err != nil {
+		return nil, err
+	}
+
+	for i := max(first, applied+1); i <= last; i++ {
+		var l raft.Log
+		if err := d.Log.GetLog(i, &l); err != nil {
+			return nil, fmt.Errorf("entry %d of the Raft log: %w", i, err)
+		}
+		if l.Type == raft.LogConfiguration {
+			all = append(all, raft.DecodeConfiguration(l.Data))
+		}
+	}
+	return all, nil
+}
+
+// newestConfiguration returns the configuration that a stopped node would start with.
+func (d *Data) newestConfiguration() (raft.Configuration, error) {
+	all, err := d.configurations()
+	if err != nil {
+		return raft.Configuration{}, err
+	}
+	return all[len(all)-1], nil
+}
+
+// Registry returns the random ID of the registry to which this node's data belong. It is nil while the state has the
+// oldest format (feature level 1), which stores no such ID.
+func (d *Data) Registry() []byte {
+	name, ok := d.State.Registry()
+	if !ok {
+		return nil
+	}
+	return name[:]
+}
+
+// notFound reports whether err means that a key is missing from Raft's stable store.
+func notFound(err error) bool { return errors.Is(err, boltlog.ErrNoValue) }
+
+// wipeAdvice ends the error message about a damaged record in the stable store. It tells the operator how to replace
+// the node's data.
+const wipeAdvice = boltlog.ResetAdvice
+
+// scrubbedFile is a file beside the Raft log that holds the value of Scrubbed.
+const scrubbedFile = "scrubbed"
+
+// Scrubbed returns the Raft index up to which erased data are physically gone. An erasure only deletes keys in the
+// database; a later scrub rewrites the files that still hold the old values.
+func (d *Data) Scrubbed() uint64 { return d.scrubbed.Load() }
+
+// NoteScrubbed durably records index as the value of Scrubbed.
+func (d *Data) NoteScrubbed(index uint64) error {
+	if err := vfsutil.Replace(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
+		return err
+	}
+	d.scrubbed.Store(index)
+	return nil
+}
+
+func readScrubbed(dir string) (uint64, error) {
+	data, err := os.ReadFile(filepath.Join(dir, scrubbedFile))
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return 0, nil
+	case err != nil:
+		return 0, err
+	case len(data) != 8:
+		return 0, fmt.Errorf("the damaged file %s has %d bytes: expected 8; remove the file. That is safe: "+
+			"the node only repeats its clean-up of erased data",
+			filepath.Join(dir, scrubbedFile), len(data))
+	}
+	return binary.BigEndian.Uint64(data), nil
+}
+
+// CopyError returns the error with which a duplicate node exits: this process runs on a copy of another process's data.
+func (d *Data) CopyError() error {
+	return fmt.Errorf("%w, %s, at the address that its peers know: "+
+		"the data in %s are a copy of that other process's data. "+
+		"Either stop this process for good, or make it a separate node: give it its own name, certificate and empty directory, "+
+		"and join it (dcann cluster join --config FILE)",
+		peerrpc.ErrTwin, d.node, d.dir)
+}
+
+// readRecord reads and decodes the record under key in Raft's stable store. It returns nil if there is none. what
+// names the record in error messages.
+func readRecord[T any](d *Data, key []byte, what string) (*T, error) {
+	data, err := d.Log.Get(key)
+	if err != nil && notFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	r := new(T)
+	if err := peerrpc.Decode(data, r); err != nil {
+		return nil, fmt.Errorf("%s: %w: %s", what, err, wipeAdvice)
+	}
+	return r, nil
+}

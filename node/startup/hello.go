@@ -1,0 +1,93 @@
+package startup
+
+import (
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
+)
+
+// This file has the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit", a
+// node without data asks to join a running cluster. The bootstrap entry is the first entry of a cluster's Raft log. A node
+// has "begun" once it holds a later entry, which shows that its cluster has run.
+
+// HelloRequest describes the sender of a hello call.
+type HelloRequest struct {
+	// Begun is true if the sender is a member of a cluster that has run, and expects the receiver to be a member too.
+	Begun bool `cbor:"1,keyasint,omitempty"`
+	// Address is the sender's address.
+	Address string `cbor:"2,keyasint,omitempty"`
+	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
+	Process uint64 `cbor:"3,keyasint,omitempty"`
+	// Term is the sender's Raft term if Begun is true. It is 0 if unknown.
+	Term uint64 `cbor:"4,keyasint,omitempty"`
+}
+
+// HelloReply describes the receiver of a hello call, and what it knows about the caller.
+type HelloReply struct {
+	Begun   bool           `cbor:"1,keyasint"` // the node has entries after the bootstrap entry
+	Nodes   []peerrpc.Peer `cbor:"2,keyasint"` // the founding members in the node's settings
+	Replica bool           `cbor:"3,keyasint"`
+
+	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if it was not restored from a backup
+
+	// Voters lists the voters that the node knows, because the caller's settings may not name the leader. If Begun is
+	// false, it lists the peers that the node has learned of from others.
+	Voters []peerrpc.Peer `cbor:"5,keyasint,omitempty"`
+
+	Level    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state (DESIGN 8)
+	MaxLevel uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
+	Version  string `cbor:"8,keyasint,omitempty"` // the node's software version
+
+	// Reached is the last entry that the caller is known to have applied. If the caller's data end before that entry,
+	// they were rolled back: replaced by an older copy.
+	Reached Reach `cbor:"9,keyasint"`
+
+	Process  uint64 `cbor:"10,keyasint,omitempty"` // as in HelloRequest
+	Registry []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below feature level 2
+	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
+	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
+	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
+
+	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is asking the node to found the registry
+	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
+}
+
+// Introduce builds the reply to a hello from the node named from.
+func (o *Others) Introduce(from string) (HelloReply, error) {
+	begun, err := o.data.HasBegun()
+	if err != nil {
+		return HelloReply{}, err
+	}
+
+	restored, err := o.data.restoreRecord()
+	answer := HelloReply{
+		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
+		Level: o.data.State.Level(), MaxLevel: state.MaxLevel, Version: o.cfg.Version, Voters: o.learned.all(),
+		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
+	}
+	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
+	if answer.Begun {
+		answer.Voters = o.voters()
+		_, answer.Changed = o.data.CommittedMembers()
+	}
+
+	empty, emptyErr := o.data.empty()
+	answer.Founded = !empty && emptyErr == nil
+	return answer, err
+}
+
+// AdmitRequest asks a leader to admit the sender.
+type AdmitRequest struct {
+	Process uint64 `cbor:"1,keyasint,omitempty"` // as in HelloRequest
+}
+
+// AdmitReply allows a node without data to run Raft.
+type AdmitReply struct {
+	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms. That matters after a
+	// recovery, in which an operator makes one survivor of a lost majority the only member: the dropped members may still
+	// be running, with an old configuration that includes the admitted node.
+	Term uint64 `cbor:"1,keyasint"`
+
+	// Recovered lists the members that a recovery dropped and that have not rejoined. The admitted node ignores their Raft
+	// messages. Otherwise one of them could learn the current term from it, win its vote and become its leader.
+	Recovered *RecoveryRecord `cbor:"2,keyasint,omitempty"`
+}

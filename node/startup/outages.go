@@ -1,0 +1,59 @@
+package startup
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// outageMemory is how long a failed call counts. A node that needs a peer calls it more often than that.
+const outageMemory = 15 * time.Second
+
+// outages remembers which peers leave calls unanswered. It is safe for concurrent use. The zero value is ready to use.
+type outages struct {
+	mu     sync.Mutex
+	byName map[string]outage
+}
+
+// outage is an unbroken series of unanswered calls to one peer.
+type outage struct {
+	first, last time.Time
+	err         error // of the last call
+}
+
+// record stores the result of a call. Any answer ends an outage, even a refusal.
+func (o *outages) record(name string, err error) {
+	unreached, failed := errors.AsType[*peerrpc.Unreached](err)
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if !failed {
+		delete(o.byName, name)
+		return
+	}
+
+	now := time.Now()
+	current := outage{first: now, last: now, err: unreached.Cause}
+	if previous := o.byName[name]; now.Sub(previous.last) < outageMemory {
+		current.first = previous.first
+	}
+
+	if o.byName == nil {
+		o.byName = make(map[string]outage)
+	}
+	o.byName[name] = current
+}
+
+func (o *outages) of(name string) (time.Duration, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	current := o.byName[name]
+	if time.Since(current.last) >= outageMemory {
+		return 0, nil
+	}
+	return current.last.Sub(current.first), current.err
+}

@@ -1,0 +1,142 @@
+package startup
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// Reach is a high-water mark of a node's data: the last entry that the node has applied. An applied entry is committed, so
+// the node held it durably and must never lose it. A node whose data end before its mark has been rolled back to an older
+// copy, for example to a snapshot of its disk. A node may legitimately start afresh, as when it rejoins with an empty
+// disk. That begins a new generation of its data, to which the older marks do not apply.
+type Reach struct {
+	Since uint64 `cbor:"1,keyasint"` // the generation: the Raft term in which it began
+	Index uint64 `cbor:"2,keyasint"`
+	Term  uint64 `cbor:"3,keyasint"` // of the entry at Index
+}
+
+// Before reports whether r is an earlier mark than later.
+func (r Reach) Before(later Reach) bool {
+	return r.Since < later.Since || r.Since == later.Since && r.Index < later.Index
+}
+
+// Reaches records the high-water mark of each member, so that the peers notice when a member restarts with an older
+// copy of its data (DESIGN 9, rule 7).
+//
+// The leader collects the marks from the members' reports, and returns all of them in each reply. Each node keeps them
+// in a small file, because all nodes may restart at the same time. Safe for concurrent use.
+type Reaches struct {
+	path string
+
+	mu    sync.Mutex
+	marks map[string]Reach // by node name
+	dirty bool             // the file is out of date
+
+	removed map[string]uint64 // the last Term of each mark that All has dropped; not in the file
+}
+
+// reachFile is the name of the file, beside the Raft log.
+const reachFile = "reach"
+
+// readReaches reads the file in dir. An unreadable file counts as empty: the marks only serve to check other nodes.
+func readReaches(dir string) *Reaches {
+	r := &Reaches{path: filepath.Join(dir, reachFile), marks: make(map[string]Reach), removed: make(map[string]uint64)}
+	data, err := os.ReadFile(r.path)
+	if err != nil {
+		return r
+	}
+	if err := peerrpc.Decode(data, &r.marks); err != nil {
+		r.marks = make(map[string]Reach)
+	}
+	return r
+}
+
+// Note stores each mark in all that is newer than the recorded mark of that node.
+func (r *Reaches) Note(all map[string]Reach) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for name, mark := range all {
+		old, known := r.marks[name]
+		newer := known && old.Before(mark)
+		hasRoom := !known && len(r.marks) < maxLearnedPeers
+		if newer || hasRoom {
+			r.marks[name] = mark
+			r.dirty = true
+		}
+	}
+}
+
+// Known returns the recorded mark of a node, or the zero Reach if there is none.
+func (r *Reaches) Known(name string) Reach {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.marks[name]
+}
+
+// All drops the marks of nodes that are no longer members, and returns a copy of the rest.
+func (r *Reaches) All(members raft.Configuration) map[string]Reach {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for name, mark := range r.marks {
+		if !IsMember(members, name) {
+			r.removed[name] = mark.Term
+			delete(r.marks, name)
+		}
+	}
+	return maps.Clone(r.marks)
+}
+
+// lastTerm returns the term of the last entry that a current or removed member is known to have applied, or 0.
+func (r *Reaches) lastTerm(name string) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return max(r.marks[name].Term, r.removed[name])
+}
+
+// Save writes the file if it is out of date. If that fails, for example on a full disk, the next call tries
+// again.
+func (r *Reaches) Save() {
+	r.mu.Lock()
+	data, err := peerrpc.Encode(r.marks)
+	dirty := r.dirty
+	r.dirty = false
+	r.mu.Unlock()
+
+	if !dirty || err != nil {
+		return
+	}
+	if err := vfsutil.Replace(r.path, data, 0o600); err != nil {
+		r.mu.Lock()
+		r.dirty = true
+		r.mu.Unlock()
+	}
+}
+
+// OwnReach returns this node's current high-water mark.
+func (d *Data) OwnReach() Reach {
+	index, term := d.State.Applied()
+	return Reach{Since: d.own.Since, Index: index, Term: term}
+}
+
+// StillReaches reports whether this node's data still cover the mark that a peer has recorded for it. Entries in the
+// log count even if they are not applied yet.
+func (d *Data) StillReaches(known Reach) bool {
+	switch index, _ := d.State.Applied(); {
+	case d.own.Since != known.Since:
+		return d.own.Since > known.Since // a newer generation supersedes the mark; an older one is a rollback
+	case known.Index <= index:
+		return true
+	}
+
+	var l raft.Log
+	return d.Log.GetLog(known.Index, &l) == nil && l.Term == known.Term
+}

@@ -1,0 +1,118 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/state"
+)
+
+// Recovery is what Recover did.
+type Recovery struct {
+	Last    uint64   // index of the last log entry that the node keeps
+	Without []string // names of the members that were dropped from the cluster
+}
+
+// RecoverOptions are the optional parts of a recovery.
+type RecoverOptions struct {
+	// Force skips the poll of the other nodes, which confirms that the majority is lost.
+	Force bool
+
+	// Check, if not nil, is called after all other checks and before anything is changed, also with Force. If it returns an
+	// error, the recovery ends with that error.
+	Check func(Survivor) error
+}
+
+// Recover makes this stopped node the only member of its cluster, by appending a new configuration to its Raft log.
+// Unless o.Force is set, it first checks that the majority is lost. It implements cluster.Recover, which validates cfg.
+func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOptions) (Recovery, error) {
+	st, err := stateDir.Open(state.Options{})
+	if err != nil {
+		return Recovery{}, err
+	}
+	defer st.Close()
+
+	ignoreFailure := func(error) {} // there is no running cluster to stop
+	d, err := OpenData(cfg, st, stateDir, ignoreFailure)
+	if err != nil {
+		return Recovery{}, err
+	}
+	defer func() { _ = d.Log.Close() }()
+
+	if err := d.checkRecoverable(); err != nil {
+		return Recovery{}, err
+	}
+	if !o.Force {
+		const noProcess = 0 // only a running node identifies its process to the peers
+		if err := newStartup(ctx, cfg, d, noProcess).checkMajorityLost(ctx); err != nil {
+			return Recovery{}, err
+		}
+	}
+	if o.Check != nil {
+		survivor, err := d.survivor()
+		if err != nil {
+			return Recovery{}, err
+		}
+		if err := o.Check(survivor); err != nil {
+			return Recovery{}, err
+		}
+	}
+	return d.becomeOnlyMember(cfg)
+}
+
+// checkRecoverable refuses data on which the node would not start.
+func (d *Data) checkRecoverable() error {
+	if empty, err := d.empty(); err != nil || empty {
+		return errors.Join(err, fmt.Errorf("there is no cluster data in %s", d.dir))
+	}
+	if err := CheckFit(d.dir, d.StateDir); err != nil {
+		return err
+	}
+	if err := d.alignLogWithSnapshot(); err != nil {
+		return err
+	}
+
+	// After a crash, the state can be from before the node joined. Only its log then shows that it is a member.
+	newest, err := d.newestConfiguration()
+	if err != nil {
+		return err
+	}
+	if d.RemovedByOwnState() && !IsMember(newest, d.node) {
+		return fmt.Errorf("node %s was removed from its registry, so its old data cannot be used: "+
+			"empty it (dcann cluster reset --config FILE) and join it again", d.node)
+	}
+	return d.checkLogMatchesState()
+}
+
+// becomeOnlyMember writes the recovery.
+func (d *Data) becomeOnlyMember(cfg Config) (Recovery, error) {
+	members, err := d.newestConfiguration()
+	if err != nil {
+		return Recovery{}, err
+	}
+
+	address := cfg.Address
+	if address == "" {
+		address = cfg.Name // a node without a peer address uses its name
+	}
+
+	// If the data were just restored from a backup, the node must not wait for the other restored members.
+	if err := d.startRestoredAlone(); err != nil {
+		return Recovery{}, err
+	}
+
+	var r Recovery
+	r.Last, _ = d.LogEnd()
+	for _, s := range members.Servers {
+		if s.ID != raft.ServerID(cfg.Name) {
+			r.Without = append(r.Without, string(s.ID))
+		}
+	}
+	alone := configurationOf([]peerrpc.Peer{{Name: cfg.Name, Address: address}})
+	return r, d.appendConfiguration(alone, cfg.Nodes)
+}

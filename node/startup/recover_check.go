@@ -1,0 +1,81 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// checkMajorityLost is the safety check of Recover, which must run only if the cluster has really lost its majority.
+// It polls all known nodes once, in parallel. It returns an error of kind Conflict in three cases:
+//   - Another node answers and has data, and the voters with data, this node included, are a majority.
+//   - A node reports that another node is the leader.
+//   - A node reports that this node is not a member.
+//
+// A node that does not answer may still be running. So the check cannot replace the operator's knowledge that the
+// other nodes are gone.
+func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
+	if b.cfg.Net == nil {
+		return nil // this node runs alone, without a peer network, so there is nobody to ask
+	}
+	conf, err := b.data.newestConfiguration()
+	if err != nil {
+		return err
+	}
+
+	peers := slices.Concat(b.cfg.Nodes, peersOf(conf))
+	b.others.learned.add(peers) // AddressOf prefers the addresses in the settings
+	if err := b.others.connect(); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.others.Close()) }()
+
+	var withData []string    // the nodes that answered and have data
+	var liveVoters []string  // the voters among them, and this node
+	var signsOfLife []string // signs that the cluster is running without this node
+	voters := VotersAmong(conf)
+	for _, view := range b.others.AskViews(ctx, peers, b.sendHello) {
+		if !view.Begun {
+			continue
+		}
+		withData = append(withData, view.Name)
+		if slices.Contains(voters, view.Name) {
+			liveVoters = append(liveVoters, view.Name)
+		}
+		switch {
+		case view.NotMember:
+			signsOfLife = append(signsOfLife, fmt.Sprintf("%s goes on without %s", view.Name, b.cfg.Name))
+		case view.leader != "" && view.leader != b.cfg.Name:
+			signsOfLife = append(signsOfLife, fmt.Sprintf("%s says that %s leads", view.Name, view.leader))
+		}
+	}
+	if slices.Contains(voters, b.cfg.Name) {
+		liveVoters = append(liveVoters, b.cfg.Name)
+	}
+
+	// Recovery is safe if nothing shows a running cluster, and the live voters are too few to elect a leader.
+	//
+	// The test of withData is for a cluster whose only voter is this node. By the count alone, such a node would always be
+	// a majority and could never be recovered. It may be, as long as no other node with data answers.
+	lacksMajority := len(withData) == 0 || len(liveVoters) < len(voters)/2+1
+	if len(signsOfLife) == 0 && lacksMajority {
+		return nil
+	}
+
+	what := fmt.Sprintf("with node %s, %d of the %d that vote are there", b.cfg.Name, len(liveVoters), len(voters))
+	if len(signsOfLife) > 0 {
+		slices.Sort(signsOfLife)
+		what = strings.Join(signsOfLife, ", ")
+	}
+	slices.Sort(withData)
+	return registry.Errorf(registry.Conflict,
+		"the majority is not lost: %s answered and have data; %s. "+
+			"Recovering node %s alone would create a second registry of the same country. Nothing was changed. "+
+			"Start node %s normally, so that it rejoins the cluster. If that fails, "+
+			"remove it (dcann cluster remove --config FILE %s) and empty it (dcann cluster reset --config FILE)",
+		strings.Join(withData, ", "), what, b.cfg.Name, b.cfg.Name, b.cfg.Name)
+}

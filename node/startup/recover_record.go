@@ -1,0 +1,179 @@
+package startup
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/raftlog"
+)
+
+// This file has what a recovery writes. When a cluster has lost its majority for good, an operator runs Recover on one
+// surviving node, which becomes the only member. The last writes of the old cluster may be lost. So the journal, the
+// numbered list of changes that clients follow, may continue differently from what they have seen. To tell them, the next
+// leader begins a new incarnation (an epoch) of the journal.
+
+var keyRecovered = []byte("dcann-recovered")
+
+// RecoveryRecord is what a node stores in Raft's stable store after Recover has made it the only member.
+//
+// The members that Recover dropped may be a majority of the old configuration. If they came back with their old data,
+// Raft would make this node follow them and discard the writes that it has acknowledged since. So this node ignores
+// their Raft messages until they have rejoined.
+//
+// A node that joins after the recovery ignores the former members too. Their old configuration may list that node, and its
+// vote could then elect one of them. The joining node receives this record in the AdmitReply.
+type RecoveryRecord struct {
+	FormerMembers []string `cbor:"1,keyasint"`
+
+	// Index and Term identify the entry that Recover appended. Every node that joins later receives this
+	// entry.
+	Index uint64 `cbor:"2,keyasint"`
+	Term  uint64 `cbor:"3,keyasint"`
+
+	// Position is the state's next journal position at the time of the recovery, and Applied is its Raft index.
+	// Everything up to there was committed. Later entries in the log may have been overwritten on the lost nodes.
+	Position uint64 `cbor:"4,keyasint,omitempty"`
+	Applied  uint64 `cbor:"5,keyasint,omitempty"`
+}
+
+// RecoveryRecord reads the stored record. It returns nil if this node was never recovered and never received a record.
+func (d *Data) RecoveryRecord() (*RecoveryRecord, error) {
+	return readRecord[RecoveryRecord](d, keyRecovered, "what this node keeps of having been recovered")
+}
+
+// recordRecovery stores the RecoveryRecord of a new recovery. index and term identify the entry that makes this node
+// the only member. The former members are the nodes in known, the members of all stored configurations, and the former
+// members of an earlier recovery.
+func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
+	earlier, err := d.RecoveryRecord()
+	if err != nil {
+		return err
+	}
+
+	r := RecoveryRecord{Index: index, Term: term, Position: d.State.NextPosition()}
+	r.Applied, _ = d.State.Applied()
+	if earlier != nil {
+		r.FormerMembers = earlier.FormerMembers
+
+		// If no incarnation has begun since the earlier recovery, clients have not been told of that recovery yet. So keep
+		// the earlier point from which the history may differ.
+		if d.State.Incarnations().Present().Began <= earlier.Index {
+			r.Position = min(r.Position, earlier.Position)
+			r.Applied = min(r.Applied, earlier.Applied)
+		}
+	}
+
+	for _, p := range known {
+		r.FormerMembers = append(r.FormerMembers, p.Name)
+	}
+	configurations, err := d.configurations()
+	if err != nil {
+		return err
+	}
+	for _, conf := range configurations {
+		for _, s := range conf.Servers {
+			r.FormerMembers = append(r.FormerMembers, string(s.ID))
+		}
+	}
+
+	slices.Sort(r.FormerMembers)
+	r.FormerMembers = slices.DeleteFunc(slices.Compact(r.FormerMembers), func(name string) bool { return name == d.node })
+	return d.saveRecoveryRecord(r)
+}
+
+// storeReceivedRecovery stores the record that the admitting node sent. received is nil if that node knows of no
+// recovery, and then nothing changes.
+//
+// If this node already has a record, that record is from an earlier admission that did not complete. It may list former
+// members that have rejoined since, and this node would wrongly ignore them. So the received record replaces it. The
+// exception is a stored record with a higher term: then the sender knows only an older recovery, so the sender was itself
+// dropped by the later one.
+func (d *Data) storeReceivedRecovery(received *RecoveryRecord) error {
+	earlier, err := d.RecoveryRecord()
+	if err != nil || received == nil {
+		return err
+	}
+	if earlier != nil && earlier.Term > received.Term {
+		return nil
+	}
+	return d.saveRecoveryRecord(*received)
+}
+
+func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
+	data, err := peerrpc.Encode(r)
+	if err != nil {
+		return err
+	}
+	return d.Log.Set(keyRecovered, data)
+}
+
+// appendConfiguration appends conf to the log, in a term that no other node has used. Before that, it records the
+// former members.
+func (d *Data) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer) error {
+	last, lastTerm := d.LogEnd()
+	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
+	if err != nil && !notFound(err) {
+		return err
+	}
+	term = distantTerm(max(term, lastTerm))
+
+	if err := d.recordRecovery(last+1, term, known); err != nil {
+		return err
+	}
+	if err := d.setIdentity(term); err != nil {
+		return err
+	}
+	if err := d.Log.SetUint64(raftlog.KeyCurrentTerm, term); err != nil {
+		return err
+	}
+
+	entry := &raft.Log{
+		Index: last + 1, Term: term, Type: raft.LogConfiguration,
+		Data: raft.EncodeConfiguration(conf), AppendedAt: time.Now(),
+	}
+	return d.Log.StoreLog(entry)
+}
+
+// distantTerm returns a random term far above last. Lost members that still run and hold elections cannot reach it.
+func distantTerm(last uint64) uint64 {
+	var b [4]byte
+	_, _ = rand.Read(b[:])    // never fails
+	const elections = 1 << 30 // more elections than a cluster will ever hold
+	return last + elections + uint64(binary.BigEndian.Uint32(b[:]))%elections
+}
+
+// Divergence returns the journal position and the Raft index from which the current history may differ from what
+// clients saw before a restore or a recovery. diverged is false if there has been neither since the current incarnation
+// of the journal began (DESIGN 8).
+func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
+	began := d.State.Incarnations().Present().Began
+	position = d.State.NextPosition()
+	index, _ = d.State.Applied()
+
+	restored, err := d.restoreRecord()
+	if err != nil {
+		return 0, 0, false, err
+	}
+	if restored != nil && began <= restored.Index {
+		position = min(position, restored.Position)
+		index = min(index, restored.Index)
+		diverged = true
+	}
+
+	recovered, err := d.RecoveryRecord()
+	if err != nil {
+		return 0, 0, false, err
+	}
+	if recovered != nil && began <= recovered.Index {
+		position = min(position, recovered.Position)
+		index = min(index, recovered.Applied)
+		diverged = true
+	}
+
+	return position, index, diverged, nil
+}

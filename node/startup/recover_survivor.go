@@ -1,0 +1,68 @@
+package startup
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+)
+
+// Survivor describes the data of a node that is about to be recovered.
+type Survivor struct {
+	// Index and Term are those of the last entry in the node's Raft log or state. A recovery keeps all entries up to there.
+	Index, Term uint64
+
+	// Country and Incarnations come from the state. After a crash the state is behind the log, so the newest incarnation can
+	// be missing. Both are empty if the node crashed before it first flushed its state.
+	Country      registry.Country
+	Incarnations state.Incarnations
+
+	Voter     bool // false for a read replica, and for a node that was still joining
+	SignedLog bool // the registry has published a checkpoint, so its clients expect proofs
+}
+
+func (d *Data) survivor() (Survivor, error) {
+	members, err := d.newestConfiguration()
+	if err != nil {
+		return Survivor{}, err
+	}
+
+	s := Survivor{Incarnations: d.State.Incarnations(), Voter: slices.Contains(VotersAmong(members), d.node)}
+	s.Index, s.Term = d.LogEnd()
+	if policy := d.State.Policy(); policy != nil {
+		s.Country = policy.Country
+	}
+	s.SignedLog, err = d.hasCheckpoint()
+	return s, err
+}
+
+// hasCheckpoint reports whether the state, or a log entry that it has not applied, has a signed checkpoint.
+func (d *Data) hasCheckpoint() (bool, error) {
+	if log := d.State.Log(); log.Published() != nil || len(log.Former()) > 0 {
+		return true, nil
+	}
+
+	applied, _ := d.State.Applied()
+	last, _ := d.LogEnd()
+	for i := applied + 1; i <= last; i++ {
+		var entry raft.Log
+		if err := d.Log.GetLog(i, &entry); err != nil {
+			return false, fmt.Errorf("entry %d of the Raft log: %w", i, err)
+		}
+		if entry.Type != raft.LogCommand {
+			continue
+		}
+
+		batch, err := state.DecodeBatch(entry.Data)
+		if err != nil {
+			return false, fmt.Errorf("entry %d of the Raft log: %w", i, err)
+		}
+		if slices.ContainsFunc(batch.Commands, func(c state.Command) bool { return c.Type == state.CheckpointCommand }) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

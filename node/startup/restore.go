@@ -1,0 +1,173 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+)
+
+// Restore installs the backup archive from r as the state under dir, with members as the voters, and creates an empty
+// Raft log. It implements cluster.Restore, which validates cfg.
+func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
+	o fsm.RestoreOptions) (archive.Header, error) {
+	if OnlyWaited(cfg, dir) {
+		// The empty files count as an interrupted restore from here on, so a crash cannot leave half of them.
+		if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
+			return archive.Header{}, err
+		}
+	}
+	if err := clearInterrupted(cfg, dir); err != nil {
+		return archive.Header{}, err
+	}
+
+	// The node must have neither a log nor a state.
+	if _, err := os.Stat(filepath.Join(cfg.Dir, raftlog.FileName)); err == nil {
+		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
+			"so empty the node first (dcann cluster reset --config FILE)", cfg.Dir)
+	}
+	stateDir, err := fsm.OpenDir(vfs.Default, dir)
+	if err != nil {
+		return archive.Header{}, err
+	}
+	if hasState, err := stateDir.Holds(); err != nil || hasState {
+		return archive.Header{}, errors.Join(err, fmt.Errorf("the directory %s holds a state database: "+
+			"expected no data in the directory to restore into; empty the node first (dcann cluster reset --config FILE)",
+			dir))
+	}
+
+	if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
+		return archive.Header{}, err
+	}
+	configuration := raft.EncodeConfiguration(configurationOf(members))
+	h, installed, err := stateDir.Restore(ctx, r, configuration, o)
+	if err == nil {
+		err = createRestoredLog(cfg, h)
+	}
+	if err == nil {
+		err = confirmClock(cfg)
+	}
+
+	// After a failure that installed nothing, the directory is still clean, so RestoringFile is removed as on success.
+	if installed && err != nil {
+		return h, err // RestoringFile stays, so the next restore removes the incomplete data
+	}
+
+	err = errors.Join(err, os.Remove(filepath.Join(dir, RestoringFile)))
+	return h, errors.Join(err, vfsutil.SyncDir(vfs.Default, dir))
+}
+
+// OnlyWaited reports whether dir has the empty log and state of a node that has run, but was never a member of a cluster.
+// It is false if anything cannot be read.
+func OnlyWaited(cfg Config, dir string) bool {
+	path := filepath.Join(cfg.Dir, raftlog.FileName)
+	if _, err := os.Stat(path); err != nil {
+		return false
+	}
+	log, err := cfg.OpenLog(path)
+	if err != nil {
+		return false
+	}
+	defer log.Close()
+
+	if last, err := log.LastIndex(); err != nil || last > 0 {
+		return false
+	}
+	if _, err := log.GetUint64(raftlog.KeyCurrentTerm); !notFound(err) {
+		return false
+	}
+
+	stateDir, err := fsm.OpenDir(vfs.Default, dir)
+	if err != nil {
+		return false
+	}
+	st, err := stateDir.Open(state.Options{})
+	if err != nil {
+		return false
+	}
+	defer st.Close()
+
+	applied, _ := st.Applied()
+	return applied == 0
+}
+
+// RestoringFile exists while a restore is under way. If it exists at start, the restore failed or was
+// interrupted, and the data beside it are incomplete.
+const RestoringFile = "restoring"
+
+// RestoreInterrupted reports whether a restore into dir was begun and did not complete.
+func RestoreInterrupted(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, RestoringFile))
+	return err == nil
+}
+
+// clearInterrupted removes the remains of an interrupted restore. A restore starts only in an empty directory, so no
+// other data can be lost.
+func clearInterrupted(cfg Config, dir string) error {
+	if !RestoreInterrupted(dir) {
+		return nil
+	}
+	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
+}
+
+// createRestoredLog creates an empty Raft log that records the restore.
+func createRestoredLog(cfg Config, h archive.Header) error {
+	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
+		return err
+	}
+	db, err := cfg.OpenLog(filepath.Join(cfg.Dir, raftlog.FileName))
+	if err != nil {
+		return err
+	}
+
+	err = initRestoredLog(db, cfg.Name, h)
+	err = errors.Join(err, db.Close())
+	err = errors.Join(err, vfsutil.SyncDir(vfs.Default, cfg.Dir))
+	return errors.Join(err, vfsutil.SyncDir(vfs.Default, filepath.Dir(cfg.Dir)))
+}
+
+// initRestoredLog writes the restore record, the node's identity and the term into a new log. The term is far above
+// any that the backed-up cluster can reach, so entries of the two clusters never share both index and term.
+func initRestoredLog(db raft.StableStore, node string, h archive.Header) error {
+	if err := writeRestoreRecord(db, h); err != nil {
+		return err
+	}
+
+	term := distantTerm(h.Term)
+	id, err := peerrpc.Encode(identity{Node: node, Since: term})
+	if err != nil {
+		return err
+	}
+	if err := db.Set(keyIdentity, id); err != nil {
+		return err
+	}
+
+	// The term comes last. No node starts on a log without a term, so none starts on a half-written log.
+	return db.SetUint64(raftlog.KeyCurrentTerm, term)
+}
+
+// confirmClock records that this machine's clock is correct. A node refuses writes if its clock is far ahead of the
+// registry's last entry, because the clock may have jumped. After the restore of an old backup, such a gap is expected.
+func confirmClock(cfg Config) error {
+	noLastEntry := func() registry.Millis { return 0 }
+	w, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, noLastEntry)
+	if err != nil {
+		return err
+	}
+	w.Confirm()
+	return w.Save()
+}

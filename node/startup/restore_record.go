@@ -1,0 +1,69 @@
+package startup
+
+import (
+	"crypto/rand"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+var keyRestored = []byte("dcann-restored")
+
+// restoreRecord is what a node stores in Raft's stable store when it is restored from a backup.
+//
+// A restored node has lost the writes that it acknowledged after the backup. If the other nodes of its cluster are
+// still running, its vote must not count. So it starts Raft only together with nodes that were restored from the same
+// backup and have not run since (DESIGN 9, bootstrap-expect).
+type restoreRecord struct {
+	Index uint64 `cbor:"1,keyasint"` // last Raft index in the backup
+	Hash  string `cbor:"2,keyasint"` // hash of the state in the backup
+	Life  []byte `cbor:"3,keyasint"` // the restore ID: random, and new for each restore of each node
+
+	// With lists the nodes that start the restored cluster together, this node included. It maps each node's name to its
+	// restore ID (Life). It is nil while this node still waits for the others, and is set just before Raft starts.
+	With map[string][]byte `cbor:"4,keyasint,omitempty"`
+
+	// Position is the first position in the journal (the numbered list of all changes) that the backup lacks. The old and
+	// the new history differ from there on.
+	Position uint64 `cbor:"5,keyasint,omitempty"`
+}
+
+// restoreIDBytes is the length of restoreRecord.Life in bytes.
+const restoreIDBytes = 16
+
+// restoreRecord reads the record. It is nil if this node was not restored.
+func (d *Data) restoreRecord() (*restoreRecord, error) {
+	return readRecord[restoreRecord](d, keyRestored, "what this node keeps of having been restored")
+}
+
+// recordRestoredMembers sets r.With and stores r. It must be called before Raft starts.
+func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) error {
+	r.With = with
+	data, err := peerrpc.Encode(r)
+	if err != nil {
+		return err
+	}
+	return d.Log.Set(keyRestored, data)
+}
+
+// startRestoredAlone lets a restored node start without waiting for other nodes. On any other node it does nothing.
+func (d *Data) startRestoredAlone() error {
+	record, err := d.restoreRecord()
+	if err != nil || record == nil || record.With != nil {
+		return err
+	}
+	return d.recordRestoredMembers(record, map[string][]byte{d.node: record.Life})
+}
+
+// writeRestoreRecord writes the record into a new log.
+func writeRestoreRecord(log raft.StableStore, h archive.Header) error {
+	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, Life: make([]byte, restoreIDBytes)}
+	_, _ = rand.Read(r.Life) // never fails
+	data, err := peerrpc.Encode(r)
+	if err != nil {
+		return err
+	}
+	return log.Set(keyRestored, data)
+}

@@ -1,0 +1,105 @@
+package startup
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file makes nodes that were restored from a backup start together. A restored node has lost the writes that it
+// acknowledged after the backup, so it must not vote among nodes that kept running. Each restored node has a restoreRecord
+// with the backup's index and hash, and a random restore ID (the field Life). The field With is nil while the node waits.
+// When the node starts, it stores there the restore IDs of all nodes that start with it.
+
+// awaitRestored blocks a node that was restored from a backup until it may start Raft: all other members must have
+// been restored from the same backup (see restoreRecord). On any other node it returns at once.
+func (b *startup) awaitRestored(ctx context.Context) error {
+	local, err := b.data.restoreRecord()
+	if err != nil || local == nil || local.With != nil {
+		return err
+	}
+
+	reported := ""
+	for {
+		with, waitingFor, err := b.checkPeersRestored(ctx, local)
+		if err != nil {
+			return err
+		}
+		if with != nil {
+			return b.data.recordRestoredMembers(local, with)
+		}
+
+		if waitingFor != reported {
+			reported = waitingFor
+			b.cfg.OnWait(waitingFor)
+		}
+		if !timeutil.Sleep(ctx, Poll) {
+			return ctx.Err()
+		}
+	}
+}
+
+// checkPeersRestored polls all members once. If this node may start Raft, with maps the name of each node that it
+// starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
+// that are missing. The error's kind is Invalid when waiting does not help.
+func (b *startup) checkPeersRestored(ctx context.Context,
+	local *restoreRecord) (with map[string][]byte, waitingFor string, err error) {
+	with = map[string][]byte{b.cfg.Name: local.Life}
+	replies := b.others.pollNodes(ctx, peersOf(b.data.Members()), b.sendHello)
+	fromSameBackup := func(remote *restoreRecord) bool {
+		return remote != nil && remote.Index == local.Index && remote.Hash == local.Hash
+	}
+
+	// If a peer has already started and lists this node's restore ID, that peer has checked all members, so this node may
+	// start too. Checking them again could block forever: a member may have lost its data and its record since then.
+	for _, reply := range replies {
+		remote := reply.Hello.Restored
+		sameBackup := reply.Err == nil && reply.Hello.Begun && fromSameBackup(remote)
+		if sameBackup && bytes.Equal(remote.With[b.cfg.Name], local.Life) {
+			return remote.With, "", nil
+		}
+	}
+
+	// Otherwise every member must have been restored from the same backup, and must not have started yet.
+	var missing errtext.List
+	for _, reply := range replies {
+		name := reply.Peer.Name
+		other := reply.Hello
+		switch remote := other.Restored; {
+		case (reply.Err != nil || !other.Begun) && !b.others.isConfigured(name):
+			missing.Add(name+" (the setting node listed it at the restore, which fixed the members. To start without it, "+
+				"stop each restored node, run dcann cluster reset, and restore again)", reply.Err)
+		case reply.Err != nil:
+			missing.Add(name, reply.Err)
+		case !other.Begun: // an empty node
+			missing.Add(name+" (it has no data: restore the same backup there)", nil)
+		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
+			return nil, "", registry.Errorf(registry.Invalid,
+				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
+					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
+				b.cfg.Name, name, local.Index, remote.Index)
+		case !fromSameBackup(remote) || remote.With != nil: // never restored, or started without this node
+			return nil, "", errRestoredAlone(name, b.cfg.Name)
+		default:
+			with[name] = remote.Life
+		}
+	}
+
+	if missing.Len() > 0 {
+		return nil, "the other nodes that are restored: " + missing.String(), nil
+	}
+	return with, "", nil
+}
+
+// errRestoredAlone is the error for the restored node name, whose peer other is running without that restore.
+func errRestoredAlone(other, name string) error {
+	return registry.Errorf(registry.Invalid,
+		"node %s is running, and was not restored from the same backup as node %s: "+
+			"writes that %s acknowledged since that backup are missing here. To repair one member of a running registry, "+
+			"empty its data directory (dcann cluster reset --config FILE) and start it. To restore a whole registry, "+
+			"stop all of its nodes and restore the same backup on each",
+		other, name, name)
+}

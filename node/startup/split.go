@@ -1,0 +1,91 @@
+package startup
+
+// This file detects a split brain: nodes that a recovery left behind run again, with their old data. Their leader keeps sending
+// hellos to the recovered node, which it takes for a silent member. Each such call shows the split to both ends. Neither side
+// stops, because only the operator can choose which side's writes to keep.
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// splitMemory is how long a split is reported after its last sign. Hellos repeat every election timeout, at most 2.5 s.
+const splitMemory = 15 * time.Second
+
+// splitSigns holds the recent signs of a split. It is safe for concurrent use, and its zero value is empty.
+type splitSigns struct {
+	mu   sync.Mutex
+	seen map[string]time.Time // by warning
+}
+
+func (s *splitSigns) add(warning string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.seen == nil {
+		s.seen = make(map[string]time.Time)
+	}
+	s.seen[warning] = time.Now()
+}
+
+// current returns one of the recent warnings, or "". The choice is stable, so that the log does not repeat it.
+func (s *splitSigns) current() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	maps.DeleteFunc(s.seen, func(_ string, at time.Time) bool { return time.Since(at) > splitMemory })
+	if len(s.seen) == 0 {
+		return ""
+	}
+	return slices.Min(slices.Collect(maps.Keys(s.seen)))
+}
+
+func splitWarning(recovered, leftBehind string) string {
+	return fmt.Sprintf("the registry is split: the cluster of %s was recovered without %s, which runs with its old data. "+
+		"Stop the nodes of one side, as the runbook describes", recovered, leftBehind)
+}
+
+// SplitWarning describes a split brain that this node or its leader sees, or returns "". It names no address.
+func (o *Others) SplitWarning() string { return o.split.current() }
+
+// LeftBehind reports whether a recovered node has recently told this node that it is on the old side of a split.
+func (o *Others) LeftBehind() bool { return o.leftBehind.current() != "" }
+
+// AdoptSplitWarning records the leader's SplitWarning, which may be empty.
+func (o *Others) AdoptSplitWarning(warning string) {
+	if warning != "" {
+		o.split.add(warning)
+	}
+}
+
+// DetectSplit reports whether a hello comes from a node that a recovery left behind, and that still has its old data.
+func (o *Others) DetectSplit(from string, hello HelloRequest) bool {
+	recovery := o.RecoveryWithout(from)
+	if recovery == nil || !hello.Begun {
+		return false
+	}
+
+	rejoined := hello.Term >= recovery.Term // see distantTerm
+	if hello.Term == 0 {
+		rejoined = o.Trusts(from) || o.data.Reaches.lastTerm(from) >= recovery.Term
+	}
+	if rejoined {
+		return false
+	}
+
+	o.split.add(splitWarning(o.cfg.Name, from))
+	return true
+}
+
+// RecoveryWithout returns the record of the recovery that dropped the named node. It returns nil if there was no such recovery,
+// or if the record is unreadable.
+func (o *Others) RecoveryWithout(name string) *RecoveryRecord {
+	recovery, err := o.data.RecoveryRecord()
+	if err != nil || recovery == nil || !slices.Contains(recovery.FormerMembers, name) {
+		return nil
+	}
+	return recovery
+}

@@ -1,0 +1,188 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry"
+)
+
+// Config holds the settings that a node needs before Raft starts. The fields are documented in cluster.Config.
+type Config struct {
+	Dir, Name, Address, Version string
+
+	Nodes   []peerrpc.Peer
+	Replica bool
+	Founded bool
+	Net     peerrpc.Network
+
+	FoundingRequested func() bool
+
+	HeartbeatTimeout, FoundingWait time.Duration
+	Clock                          clock.Clocks
+
+	OnWait  func(what string)
+	OpenLog func(path string) (raftlog.File, error)
+}
+
+// startup is a node that has not started Raft yet. It checks its data. If it has none, it bootstraps a new cluster
+// or joins an existing one.
+type startup struct {
+	cfg        Config
+	data       *Data
+	others     *Others
+	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
+
+	foundingAtPeer bool // the last poll found a peer at which an operator requests the founding
+}
+
+// Ready is the result of Prepare: a node that may start Raft.
+type Ready struct {
+	Data   *Data
+	Others *Others
+
+	// TakesPart is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether its data
+	// were rolled back, that is, replaced by an older copy that lacks entries which the node has acknowledged.
+	TakesPart bool
+}
+
+// Prepare gets a node ready for Raft. If data is empty, the node bootstraps a new cluster or is admitted to an
+// existing one. Prepare waits as long as that takes, and reports to cfg.OnWait what it is waiting for. ctx cancels
+// the wait. lifetime must end when the node closes.
+func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, error) {
+	process := uint64(time.Now().UnixNano())
+	return newStartup(lifetime, cfg, data, process).run(ctx)
+}
+
+// newStartup returns the startup of a node. process distinguishes this process from others with the same node name.
+// lifetime ends when the node closes.
+func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
+	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
+	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.Forgot}
+	// Until Raft starts, the membership comes from the stored data, and b.answer serves the peers' calls.
+	b.others.Enter(data.Members, b.answer)
+	return b
+}
+
+// run bootstraps or joins a cluster if this node has no data yet, and checks that log, state and settings are
+// consistent. On an error it closes the connections to the peers.
+func (b *startup) run(ctx context.Context) (_ Ready, err error) {
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, b.others.Close())
+		}
+	}()
+
+	if err := b.data.alignLogWithSnapshot(); err != nil {
+		return Ready{}, err
+	}
+	if err := b.checkReplicaHasNoVote(); err != nil {
+		return Ready{}, err
+	}
+
+	takesPart, err := b.bootstrapOrJoin(ctx)
+	if err != nil {
+		return Ready{}, fmt.Errorf("cannot begin a new Raft log: %w", err)
+	}
+
+	if err := b.data.setIdentityIfMissing(); err != nil {
+		return Ready{}, err
+	}
+	if err := b.data.checkLogMatchesState(); err != nil {
+		return Ready{}, err
+	}
+	if err := b.checkAlone(); err != nil {
+		return Ready{}, err
+	}
+	return Ready{Data: b.data, Others: b.others, TakesPart: takesPart}, ctx.Err()
+}
+
+// answer serves the calls of other nodes. Before Raft starts, only the hello call is available, in which two nodes
+// exchange their status.
+func (b *startup) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
+	if err := peerrpc.CheckMethod(method); err != nil {
+		return nil, err
+	}
+	if method == peerrpc.MethodHello {
+		hello := func(_ context.Context, q HelloRequest) (HelloReply, error) { return b.hello(from, q) }
+		return peerrpc.Respond(ctx, request, hello)
+	}
+	return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s has not begun yet", b.cfg.Name))
+}
+
+// hello serves the hello call. q.Begun means that the caller is a member of a running cluster that expects this node. This
+// node then remembers the caller's address, and polls the caller along with the nodes in its settings.
+func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
+	if q.Begun {
+		b.others.learned.add([]peerrpc.Peer{{Name: from, Address: q.Address}})
+	}
+	answer, err := b.others.Introduce(from)
+	answer.Forgot = b.rolledBack
+	return answer, err
+}
+
+// sendHello sends a hello to p, as a node that has not started Raft.
+func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) Answer {
+	const begun = false // this node does not speak for a running cluster
+	return b.others.Hello(ctx, p, begun)
+}
+
+// checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must
+// include this node and no other voter.
+func (b *startup) checkAlone() error {
+	if !b.others.Alone() {
+		return nil
+	}
+
+	members, err := b.data.newestConfiguration()
+	switch {
+	case err != nil:
+		return err
+	case len(members.Servers) > 0 && !IsMember(members, b.cfg.Name):
+		return errNotMember
+	case hasOtherVoters(members, b.cfg.Name):
+		return errNoOtherNodes(members)
+	}
+	return nil
+}
+
+// checkReplicaHasNoVote returns an error if a voter is configured as a replica. The setting would not remove its
+// vote: the node would still count toward the majority, and could become the leader.
+func (b *startup) checkReplicaHasNoVote() error {
+	if !b.cfg.Replica {
+		return nil
+	}
+	conf, err := b.data.newestConfiguration()
+	if err != nil || !slices.Contains(VotersAmong(conf), b.cfg.Name) {
+		return err
+	}
+	return registry.Errorf(registry.Invalid,
+		"node %s is a voter according to its data, but its settings say replica. To keep it a voter, "+
+			"delete the setting 'replica'. Otherwise remove the node (dcann cluster remove --config FILE %s), "+
+			"empty it (dcann cluster reset), start it and join it as a replica (dcann cluster join --config FILE --replica)",
+		b.cfg.Name, b.cfg.Name)
+}
+
+// errNoOtherNodes is the error for a cluster member whose settings name no other nodes. Such a node could neither lead
+// nor follow.
+func errNoOtherNodes(c raft.Configuration) error {
+	var names []string
+	for _, s := range c.Servers {
+		names = append(names, string(s.ID))
+	}
+	return registry.Errorf(registry.Invalid,
+		"this node's data belong to a registry of the nodes %s, but its settings name no other nodes: put 'node-listen', "+
+			"'node' and the certificates back into its settings, or make it the only node with dcann cluster recover --config FILE",
+		strings.Join(names, ", "))
+}
+
+var errNotMember = errors.New("this node's name is not in the list of cluster members stored in its data directory: was it renamed?")

@@ -1,0 +1,179 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/decline"
+)
+
+// organisationsPerStep is how many organisations one call of UpdateCounts reads.
+const organisationsPerStep = 64
+
+// organisationCounter counts the organisations in memory. It reads each once after the store was opened, and again when it
+// has changed. To know whether one waits takes parsing two versions of its record, which ApplyBatch should not have to do.
+type organisationCounter struct {
+	published atomic.Pointer[Counts] // nil until each organisation was read once
+
+	mu      sync.Mutex
+	changed map[ref]struct{} // written since queue was filled; nil before the first update
+
+	// Store.counting guards the rest.
+	queue   []ref                   // to be read
+	status  map[ref]string          // the key in totals; nil until the organisations are listed
+	totals  map[string]int64        // see Counts.Organisations
+	waiting map[ref]registry.Millis // since when
+}
+
+// noteWrites marks the organisations among these committed writes as changed.
+func (c *organisationCounter) noteWrites(writes []recordWrite) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.changed == nil {
+		return
+	}
+
+	for _, w := range writes {
+		if w.after.is(registry.Organisation) {
+			c.changed[w.ref] = struct{}{}
+		}
+	}
+}
+
+// takeChanged returns the organisations that have changed since its last call.
+func (c *organisationCounter) takeChanged() []ref {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	changed := slices.Collect(maps.Keys(c.changed))
+	c.changed = make(map[ref]struct{})
+	return changed
+}
+
+// update reads the next organisations of the queue, and publishes the counts at its end.
+func (c *organisationCounter) update(db pebble.Reader) (more bool, err error) {
+	if len(c.queue) == 0 {
+		c.queue = c.takeChanged() // also before list, so that no write falls between the two
+	}
+	if c.status == nil {
+		if err := c.list(db); err != nil {
+			return false, err
+		}
+	} else if len(c.queue) == 0 {
+		return false, nil
+	}
+
+	for range min(len(c.queue), organisationsPerStep) {
+		if err := c.count(committed{db}, c.queue[0]); err != nil {
+			return false, err
+		}
+		c.queue = c.queue[1:]
+	}
+	if len(c.queue) > 0 {
+		return true, nil
+	}
+
+	c.publish()
+	return false, nil
+}
+
+// list queues all organisations.
+func (c *organisationCounter) list(db pebble.Reader) error {
+	prefix := indexPrefix(indexAll, "")
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
+	if err != nil {
+		return err
+	}
+	var all []ref
+	for it.First(); it.Valid(); it.Next() {
+		all = append(all, ref(it.Key()[len(prefix):]))
+	}
+	if err := it.Close(); err != nil {
+		return pebbledisk.PlainError(err)
+	}
+
+	c.queue = all
+	c.status = make(map[ref]string)
+	c.waiting = make(map[ref]registry.Millis)
+	c.totals = map[string]int64{string(registry.Deactivated): 0}
+	for status := range standingEntries {
+		c.totals[string(status)] = 0
+	}
+	return nil
+}
+
+// count reads one organisation, and replaces what was counted for it.
+func (c *organisationCounter) count(r reader, of ref) error {
+	org, err := loadRecord(r, of.id())
+	if err != nil {
+		return err
+	}
+	if org == nil || org.Standing == nil {
+		return fmt.Errorf("the database is inconsistent: the index lists the organisation %s, but its row is missing", of.id())
+	}
+	since, err := waitingSince(r, org)
+	if err != nil {
+		return err
+	}
+
+	status := strings.Clone(string(org.Standing.Standing)) // the decoded string would keep its whole row in memory
+	if org.lineage.Status != registry.Active {
+		status = string(registry.Deactivated)
+	}
+	if before, counted := c.status[of]; counted {
+		c.totals[before]--
+	}
+	c.status[of] = status
+	c.totals[status]++
+
+	delete(c.waiting, of)
+	if since != 0 {
+		c.waiting[of] = since
+	}
+	return nil
+}
+
+func (c *organisationCounter) publish() {
+	counts := &Counts{Organisations: maps.Clone(c.totals), Applications: int64(len(c.waiting))}
+	for _, since := range c.waiting {
+		if counts.OldestApplication == 0 || since < counts.OldestApplication {
+			counts.OldestApplication = since
+		}
+	}
+	c.published.Store(counts)
+}
+
+// waitingSince returns since when an organisation waits for the operator, as dcann org queue shows it, or 0 if it does not.
+func waitingSince(r reader, org *record) (registry.Millis, error) {
+	standing := org.Standing
+	switch {
+	case org.lineage.Status != registry.Active:
+		return 0, nil
+	case standing.Standing == registry.OrgPending:
+		return standing.Since, nil
+	case decline.Reapplied(standing.Standing, standing.Reason, org.lineage.Seq):
+		return org.lineage.Updated, nil
+	case standing.Standing != registry.OrgActive, standing.Seq == org.lineage.RecordSeq:
+		return 0, nil
+	}
+
+	inForce, err := org.inForce()
+	if err != nil {
+		return 0, err
+	}
+	accredited, err := recordAt(r, org, standing.Seq)
+	if err != nil {
+		return 0, err
+	}
+	if len(registry.AccreditedUses(inForce, accredited)) == len(inForce.Uses) {
+		return 0, nil
+	}
+	return org.lineage.Updated, nil
+}

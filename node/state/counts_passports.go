@@ -1,0 +1,170 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/registry"
+)
+
+// Passports are too many to count at each start. So each commit adjusts their tally, and stores it in a local row.
+//
+// Earlier releases leave that row alone while they change the records. The row therefore names the content hash for which it
+// is right. If the state has another hash, the passports are counted anew, by short scans that run beside ApplyBatch.
+
+// recordsPerScan is how many records one scan reads.
+const recordsPerScan = 1024
+
+// passportTally counts the passports before a cursor. The zero value has counted nothing.
+type passportTally struct {
+	counts   [5]int64 // by the index in statusCodes
+	next     ref      // the first record that is not counted, unless complete is set
+	complete bool
+}
+
+func (t *passportTally) covers(r ref) bool { return t.complete || bytes.Compare(r[:], t.next[:]) < 0 }
+
+func (t *passportTally) add(class recordClass, n int64) {
+	if class.is(registry.Passport) {
+		t.counts[class.status] += n
+	}
+}
+
+// adjust counts a write. It returns false if the record is beyond the cursor.
+func (t *passportTally) adjust(w recordWrite) bool {
+	if !t.covers(w.ref) {
+		return false
+	}
+	t.add(w.before, -1)
+	t.add(w.after, 1)
+	return true
+}
+
+func (t *passportTally) byStatus() map[registry.Status]int64 {
+	if !t.complete {
+		return nil
+	}
+
+	counts := make(map[registry.Status]int64)
+	for code := 1; code < len(statusCodes); code++ {
+		counts[statusCodes[code]] = t.counts[code]
+	}
+	return counts
+}
+
+// tallyBytes is the length of the row of a complete tally.
+const tallyBytes = 1 + 32 + 8*len(passportTally{}.counts)
+
+// encode returns the row keyPassports: version 1 ‖ content hash 32 ‖ counts, 8 each ‖ the cursor, unless the tally is complete.
+func (t *passportTally) encode(content [32]byte) []byte {
+	row := make([]byte, 0, tallyBytes)
+	row = append(row, rowVersion)
+	row = append(row, content[:]...)
+	for _, n := range t.counts {
+		row = binary.BigEndian.AppendUint64(row, uint64(n))
+	}
+	if !t.complete {
+		row = append(row, t.next[:]...)
+	}
+	return row
+}
+
+// loadPassportTally returns the stored tally if it is right for the state, and otherwise one that has counted nothing.
+func loadPassportTally(r reader, applied appliedRow) (t passportTally, err error) {
+	if applied.Index == 0 {
+		return passportTally{complete: true}, nil
+	}
+
+	prefix := append([]byte{rowVersion}, applied.Content[:]...)
+	_, err = r.view(keyPassports, func(row []byte) error {
+		counts, current := bytes.CutPrefix(row, prefix)
+		if !current || len(row) < tallyBytes {
+			return nil
+		}
+
+		for i := range t.counts {
+			t.counts[i] = int64(binary.BigEndian.Uint64(counts[8*i:]))
+		}
+		copy(t.next[:], row[tallyBytes:])
+		t.complete = len(row) == tallyBytes
+		return nil
+	})
+	return t, err
+}
+
+// passportScan collects the writes that the iterator of a running scan does not see.
+type passportScan struct{ missed []recordWrite }
+
+// tallyPassports counts the writes since the last commit, and adds the tally's row to them.
+func (a *applier) tallyPassports() {
+	tally := &a.pending.passports
+	for _, w := range a.w.records {
+		counted := tally.adjust(w)
+		if !counted && a.passportScan != nil {
+			a.passportScan.missed = append(a.passportScan.missed, w)
+		}
+	}
+	a.w.add(keyPassports, tally.encode(a.w.content.bytes())) // the old value of a local row is in no hash
+}
+
+// beginPassportScan returns an iterator over the records that are not counted yet, for finishPassportScan.
+func (s *Store) beginPassportScan() (*pebble.Iterator, error) {
+	s.applying.Lock()
+	defer s.applying.Unlock()
+
+	from := s.visible.Load().passports.next
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from.key(), UpperBound: prefixEnd([]byte{spaceRecord})})
+	if err != nil {
+		return nil, err
+	}
+	s.passportScan = new(passportScan)
+	return it, nil
+}
+
+// finishPassportScan counts up to limit records, closes it, and stores the progress. ApplyBatch does not wait for its reads.
+func (s *Store) finishPassportScan(it *pebble.Iterator, limit int) error {
+	found, err := scanPassports(it, limit)
+
+	s.applying.Lock()
+	defer s.applying.Unlock()
+	missed := s.passportScan.missed
+	s.passportScan = nil
+	if err != nil {
+		return err
+	}
+
+	for _, w := range missed {
+		found.adjust(w) // a later scan sees the writes beyond the new cursor
+	}
+	cur := *s.visible.Load()
+	for code, n := range cur.passports.counts {
+		found.counts[code] += n
+	}
+
+	if err := s.db.Set(keyPassports, found.encode(cur.applied.Content), pebble.NoSync); err != nil {
+		return err
+	}
+	cur.passports = found
+	s.visible.Store(&cur)
+	return nil
+}
+
+// scanPassports returns the tally of the first limit records of it, and closes it.
+func scanPassports(it *pebble.Iterator, limit int) (found passportTally, err error) {
+	for it.First(); it.Valid() && limit > 0 && err == nil; it.Next() {
+		var value []byte
+		value, err = it.ValueAndErr()
+		found.add(classOf(value), 1)
+		limit--
+	}
+
+	found.complete = !it.Valid()
+	if !found.complete {
+		copy(found.next[:], it.Key()[1:])
+	}
+	return found, pebbledisk.PlainError(errors.Join(err, it.Close()))
+}

@@ -1,0 +1,54 @@
+package state
+
+import (
+	"errors"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// A disk error from a compaction clears by itself once the disk works again. It cannot wait for a flush, because a node
+// that refuses writes has nothing to flush. testkit.Virtual runs these tests on a fake clock.
+func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var creatable atomic.Int64 // how many more files can be created
+		creatable.Store(1000)
+		s := openMem(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind != errorfs.OpCreate {
+				return nil
+			}
+			if left := creatable.Add(-1); left < 0 {
+				return syscall.EIO
+			}
+			return nil
+		})))
+		defer s.Close()
+
+		// Flush until Pebble starts a compaction, which fails.
+		fx := fixtureOn(t, s)
+		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
+			creatable.Store(1) // for the flush, and not for a compaction that it starts
+			fx.createPassport()
+			_ = s.Flush() // the compaction's error may come first
+			time.Sleep(time.Second)
+		}
+
+		// The error stays for as long as no file can be created.
+		time.Sleep(5 * pebbledisk.QuietPeriod)
+		if err := s.DiskError(); !errors.Is(err, syscall.EIO) {
+			t.Errorf("while the disk fails: DiskError() = %v, want EIO", err)
+		}
+
+		creatable.Store(1000)
+		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
+		fx.checkIntegrity()
+	})
+}

@@ -1,0 +1,43 @@
+// Package state is the replicated state machine of a registry, stored in Pebble. It applies committed Raft entries,
+// serves reads, and validates writes for the leader before they are proposed. Package registry defines the rules; this
+// package stores the data that they need. Only this package and its subpackage trees know the format on disk.
+//
+// A write takes three steps:
+//
+//	p, known, err := store.Check(op, now)                // the leader validates op against its state
+//	batch.Commands = append(batch.Commands, p.Command()) // one Raft entry holds many commands
+//	results, err := store.ApplyBatch(entries)            // every node applies the committed entries
+//
+// To read a record, call Store.Record. The View that it returns has a Stamp. An answer rendered from the View may be
+// cached while Store.Current(stamp) is true.
+//
+// The state machine is deterministic: two stores that have applied the same entries have the same replicated rows,
+// byte for byte, and the same StateHash. ApplyBatch therefore reads no clock, no random source and no setting of the
+// node, and never depends on the iteration order of a map. A store is durable up to its last flush (DurableIndex).
+// After a crash, the rest is replayed from the Raft log.
+//
+// # Terms
+//
+//   - A row is a key and its value in Pebble. The first byte of the key is its space.
+//   - The journal is the change feed: one entry for each accepted change.
+//   - The log and the map are Merkle trees that are computed from the journal. A seal is a journal entry with the root
+//     of the map. A checkpoint is the signed size and root of the log.
+//   - The level is the cluster version: the set of rules that all nodes apply.
+//   - Registry time is the leader's clock, recorded in each Raft entry. It never goes backwards.
+//
+// # Files
+//
+// DESIGN.md in this directory lists the rows and the invariants. "DESIGN 8" in a comment means section 8 of
+// registry/DESIGN.md. Start reading at Store (store.go) and ApplyBatch (apply.go). Then:
+//
+//   - level.go has the table of all commands, and signed.go the common path of signed objects;
+//   - validate.go validates operations, and operation.go applies them;
+//   - status.go, acceptance.go and policy.go validate and apply the other signed objects;
+//   - writer.go buffers and hashes writes;
+//   - log.go seals the journal, and updates the log and the map;
+//   - publish.go stores the signed checkpoint, and bundle.go builds proofs against it;
+//   - retention.go decides how long disclosures are kept;
+//   - sweep.go deletes expired and erased rows, and scrub.go removes their bytes from the files;
+//   - diskfull.go handles a full disk;
+//   - tablebuffer.go buffers the writes of flushes and compactions.
+package state

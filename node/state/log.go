@@ -1,0 +1,290 @@
+package state
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/node/state/trees"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// This file maintains two Merkle trees over the journal, the registry's change feed (DESIGN 11). The log has one leaf
+// for each journal entry. The map has one value for each subject, such as a record, that summarises its entries.
+//
+// Both trees are updated only when the leader proposes a seal. A seal is a journal entry that records the root of the
+// map. Entries after the newest seal are called unsealed.
+//
+// While the level (the cluster version) is below LogLevel, there are no seals. A node then builds both trees in the
+// background with FollowLog, so that the first seal has little to do.
+
+// When the next seal is due.
+const (
+	sealEntries   = 1024             // immediately, once this many entries are unsealed
+	sealEvery     = time.Second      // this long after the last seal, if there are new entries
+	idleSealEvery = 60 * time.Second // this long after the last seal, if there are none
+)
+
+// logChunk is the number of journal entries per Pebble batch while a node catches up with the journal.
+const logChunk = 4096
+
+// SealDue returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
+// sealEntries entries are unsealed, or there was no seal since the cluster was founded or last restored. ok is false
+// if nothing can be sealed, because the journal is empty or the level is too low.
+func (s *Store) SealDue() (due time.Time, ok bool) {
+	cur := s.visible.Load()
+	sealed := uint64(cur.trees.Log.Size())
+	next := cur.counters.NextPosition
+
+	switch {
+	case cur.counters.Level < LogLevel || next == 0:
+		return due, false
+	case next-sealed >= sealEntries || !cur.sealed():
+		return due, true
+	case next > sealed:
+		return registry.Millis(cur.lastLeaf.Time()).Time().Add(sealEvery), true
+	}
+	return registry.Millis(cur.lastLeaf.Time()).Time().Add(idleSealEvery), true
+}
+
+// SealProposal returns a proposal to seal the journal.
+func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
+
+// applySeal adds the new journal entries to the log and the map, and appends a seal to the journal. The seal puts the
+// root of the map into the replicated state. A node that computes a different root therefore has a different state
+// hash, and stops when the nodes compare their hashes.
+func (a *applier) applySeal(c *Command) (Result, error) {
+	if len(c.Bytes) > 0 {
+		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
+			len(c.Bytes)))
+	}
+	if a.w.trees != nil { // set by an earlier seal in this Raft entry
+		return Result{}, registry.Errorf(registry.Conflict, "internal error: one Raft entry contains more than one command to "+
+			"seal the journal for a checkpoint")
+	}
+
+	leaves, err := a.unsealed()
+	if err != nil {
+		return Result{}, err
+	}
+
+	epoch := a.pending.incarnations.Present().Number
+	a.w.trees = a.db.NewBatch()
+	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
+	if err != nil {
+		return Result{}, fmt.Errorf("cannot seal the journal for a checkpoint: %w", err)
+	}
+
+	a.pending.trees = &next
+	a.pending.lastLeaf = seal
+	position := a.appendRow(journalRow{entry: JournalEntry{
+		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: epoch, Time: a.now,
+	}})
+	return Result{Seq: epoch, Position: position}, nil
+}
+
+// unsealed returns the leaves of the journal entries that are not in the log yet. Usually there are few. If the level
+// was raised before FollowLog had finished, unsealed first catches up in chunks, which can take minutes.
+func (a *applier) unsealed() ([]merkle.Leaf, error) {
+	committed := a.Store.visible.Load().counters.NextPosition
+	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
+		batch := a.db.NewBatch()
+		next, err := a.follow(a.pending.trees, committed, batch)
+		if err == nil {
+			err = batch.Commit(pebble.NoSync)
+		}
+		if err := errors.Join(err, batch.Close()); err != nil {
+			return nil, err
+		}
+		a.pending.trees = next
+	}
+
+	// Read the committed entries from Pebble, and the newer ones from the writer.
+	leaves, err := readLeaves(a.db, uint64(a.pending.trees.Log.Size()), committed)
+	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
+		_, err = a.w.view(journalKey(position), func(v []byte) error {
+			leaf, err := decodeLeaf(position, v)
+			leaves = append(leaves, leaf)
+			return err
+		})
+	}
+	return leaves, err
+}
+
+// FollowLog adds the next chunk of journal entries to the log and the map, while the level is too low for seals. Call
+// it again as long as more is true. A million entries take half a minute.
+func (s *Store) FollowLog() (more bool, err error) {
+	return s.followFrom(s.visible.Load())
+}
+
+// followFrom is FollowLog, starting from the state cur.
+func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
+	if cur.counters.Level >= LogLevel || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
+		return false, nil
+	}
+
+	batch := s.db.NewBatch()
+	next, err := s.follow(cur.trees, cur.counters.NextPosition, batch)
+	if err == nil {
+		err = s.commitTrees(cur.trees, next, batch)
+	}
+	// If ApplyBatch has changed the trees meanwhile, an error is a false alarm, and the caller just tries again.
+	if err := errors.Join(err, batch.Close()); err != nil && !s.treesChanged(cur) {
+		return false, fmt.Errorf("cannot add the journal's new entries to the Merkle log: %w", err)
+	}
+	return true, nil
+}
+
+// TrySeal is a dry run of a seal: it does the work and discards the result. It finds a damaged file before a seal that
+// needs the file is committed.
+func (s *Store) TrySeal() error {
+	cur := s.visible.Load()
+	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)
+	if err != nil {
+		return err
+	}
+
+	batch := s.db.NewBatch()
+	_, err = cur.trees.Append(s.db, batch, leaves)
+	err = errors.Join(err, batch.Close())
+	if errors.Is(err, merkle.Damaged) && s.treesChanged(cur) {
+		return s.TrySeal()
+	}
+	return err
+}
+
+// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, their rows no longer match
+// cur, and an error that reports damage is a false alarm.
+func (s *Store) treesChanged(cur *visibleState) bool {
+	s.applying.Lock() // ApplyBatch writes the rows before it makes the new trees visible
+	defer s.applying.Unlock()
+	return s.visible.Load().trees != cur.trees
+}
+
+// follow returns t extended by up to s.chunk journal entries before position end. It adds the changed rows to batch.
+func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.Trees, error) {
+	from := uint64(t.Log.Size())
+	leaves, err := readLeaves(s.db, from, min(end, from+s.chunk))
+	if err != nil {
+		return nil, err
+	}
+	next, err := t.Append(s.db, batch, leaves)
+	return &next, err
+}
+
+// commitTrees commits batch, and replaces the visible trees (from) by the extended ones (to). It does nothing if the
+// level has risen meanwhile and a seal has changed the trees.
+func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
+	s.applying.Lock()
+	defer s.applying.Unlock()
+
+	cur := *s.visible.Load()
+	if cur.trees != from {
+		return nil
+	}
+
+	if err := batch.Commit(pebble.NoSync); err != nil {
+		return err
+	}
+	cur.trees = to
+	s.visible.Store(&cur)
+	return nil
+}
+
+// LogSize returns how many entries of the journal are in the log.
+func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
+
+// Unlogged returns how many journal entries FollowLog still has to add to the log. From LogLevel on it returns 0,
+// because the next seal adds them.
+func (s *Store) Unlogged() uint64 {
+	cur := s.visible.Load()
+	if cur.counters.Level >= LogLevel {
+		return 0
+	}
+	return cur.counters.NextPosition - uint64(cur.trees.Log.Size())
+}
+
+// loadLog reads the log, the map and the published checkpoints into cur.
+func (s *Store) loadLog(cur *visibleState) error {
+	t, err := trees.Load(s.db)
+	if err != nil {
+		return err
+	}
+	cur.trees = &t
+
+	size := uint64(t.Log.Size())
+	if size > cur.counters.NextPosition {
+		return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
+			size, cur.counters.NextPosition)
+	}
+	if size > 0 {
+		cur.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1)
+		if err != nil {
+			return err
+		}
+	}
+	return s.loadPublications(cur)
+}
+
+func readLeaf(r pebble.Reader, index int64) (merkle.Leaf, error) {
+	leaves, err := readLeaves(r, uint64(index), uint64(index)+1)
+	if err != nil {
+		return merkle.Leaf{}, err
+	}
+	return leaves[0], nil
+}
+
+// readLeaves returns the log leaves of the journal entries in the range [from, end).
+func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
+	if from >= end {
+		return nil, nil
+	}
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(end)})
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the journal: %w", err)
+	}
+
+	leaves := make([]merkle.Leaf, 0, end-from)
+	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		var leaf merkle.Leaf
+		leaf, err = decodeLeaf(binary.BigEndian.Uint64(it.Key()[1:]), it.Value())
+		leaves = append(leaves, leaf)
+	}
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+		return nil, fmt.Errorf("cannot read the journal: %w", err)
+	}
+
+	if uint64(len(leaves)) != end-from {
+		return nil, fmt.Errorf("the journal is inconsistent: it has %d entries from position %d to %d, "+
+			"instead of one for each position", len(leaves), from, end)
+	}
+	return leaves, nil
+}
+
+// decodeLeaf converts a journal row to its leaf in the log.
+func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
+	row, err := decodeJournal(position, value)
+	if err != nil {
+		return merkle.Leaf{}, err
+	}
+	row.setSubject()
+	return row.entry.Leaf()
+}
+
+// verifyLog rebuilds the log from the journal and the map from its rows, and compares both with the stored trees. r
+// must be a snapshot.
+func verifyLog(ctx context.Context, r pebble.Reader) error {
+	var counters countersRow
+	if _, err := (committed{r}).view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
+		return err
+	}
+	return trees.Check(ctx, r, func(from int64) ([]merkle.Leaf, error) {
+		return readLeaves(r, uint64(from), min(uint64(from)+logChunk, counters.NextPosition))
+	})
+}

@@ -1,0 +1,545 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/state/trees"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// These tests cover the Merkle log and map that a store builds from its journal. A seal is a journal entry with the
+// root of the map.
+
+// seal seals the journal.
+func (fx *fixture) seal() Result {
+	fx.t.Helper()
+	return fx.mustSucceed(fx.submit(SealProposal(), nil, nil))
+}
+
+// raiseTo raises the state to a level.
+func (fx *fixture) raiseTo(level uint32) {
+	fx.t.Helper()
+	p, err := fx.store.LevelProposal(level)
+	fx.mustSucceed(fx.submit(p, nil, err))
+}
+
+// applySyntheticCreates applies synthetic creates, 256 an entry.
+func (fx *fixture) applySyntheticCreates(entries int) {
+	fx.t.Helper()
+	g := &createGenerator{
+		rng:       rand.NewChaCha8([32]byte{byte(fx.index)}),
+		iat:       fx.now.Unix(),
+		providers: []registry.ID{fx.anyProvider()},
+	}
+
+	for range entries {
+		var commands []Command
+		for range 256 {
+			commands = append(commands, Command{Type: OperationCommand, Bytes: g.create()})
+		}
+		for _, r := range fx.propose(commands...) {
+			must(fx.t, r.Err)
+		}
+	}
+}
+
+// Below LogLevel, FollowLog builds the log and the map in the background. After the upgrade they must be the same
+// whether a node did that fully, partly or not at all, or crashed meanwhile.
+func TestFollowLog(t *testing.T) {
+	t.Parallel()
+	open := func(fs vfs.FS) *Store {
+		s := openMem(t, fs)
+		s.chunk = 300
+		return s
+	}
+
+	fs := vfs.NewCrashableMem()
+	fx := fixtureAtLevel1(t, open(fs), testkit.Key())
+	defer func() { _ = fx.store.Close() }()
+	fx.raiseTo(LogLevel - 1)
+	fx.createProvider("Vault")
+
+	fx.applySyntheticCreates(5)
+	if left := fx.store.Unlogged(); left != fx.store.NextPosition() {
+		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, fx.store.NextPosition())
+	}
+
+	// The first node follows its journal fully, while writes go on.
+	stop := follow(t, fx.store)
+	fx.applySyntheticCreates(5)
+	stop()
+	must(t, followAll(fx.store))
+	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextPosition() || fx.store.Unlogged() != 0 {
+		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0",
+			size, fx.store.NextPosition(), fx.store.Unlogged())
+	}
+
+	fx.checkIntegrity()
+
+	// Its state after the upgrade is the one that all others must reach.
+	before := fx.index
+	fx.raiseToMaxLevel()
+
+	for range 3 {
+		fx.createPassport()
+		fx.seal()
+	}
+
+	fx.checkIntegrity()
+	want := dump(t, fx.store)
+
+	// Two other nodes have not followed before the upgrade. One of them does so during it.
+	for _, following := range []bool{false, true} { // while the level rises
+		other := open(vfs.NewMem())
+		_, err := other.ApplyBatch(fx.log[:before])
+		must(t, err)
+		stop := func() {}
+		if following {
+			stop = follow(t, other)
+		}
+
+		_, err = other.ApplyBatch(fx.log[before:])
+		must(t, err)
+		stop()
+		wantSameDump(t, "another node", dump(t, other), want)
+		wantSameTrees(t, other, fx.store)
+
+		must(t, other.VerifyContent(t.Context()))
+		must(t, other.Close())
+	}
+
+	// A node that has crashed catches up from the Raft log.
+	crashed := open(fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rand.New(rand.NewPCG(1, 2))}))
+	defer crashed.Close()
+	must(t, crashed.VerifyContent(t.Context()))
+	index, _ := crashed.Applied()
+	_, err := crashed.ApplyBatch(fx.log[index:])
+	must(t, err)
+
+	wantSameDump(t, "after a crash", dump(t, crashed), want)
+	wantSameTrees(t, crashed, fx.store)
+}
+
+// followAll calls FollowLog until there is nothing more to follow.
+func followAll(s *Store) error {
+	for {
+		if more, err := s.FollowLog(); !more || err != nil {
+			return err
+		}
+	}
+}
+
+// follow calls followAll whenever the journal has grown, until the returned function is called.
+func follow(t *testing.T, s *Store) (stop func()) {
+	done := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			grown := s.Grown(false)
+			if err := followAll(s); err != nil {
+				t.Errorf("FollowLog: %v", err)
+			}
+
+			select {
+			case <-grown:
+			case <-done:
+				return
+			}
+		}
+	})
+
+	return func() {
+		close(done)
+		running.Wait()
+	}
+}
+
+// From LogLevel on, a seal is due a minute after the last one, or a second after it if something was written. It is due
+// at once if there is no seal yet, or if sealEntries entries are waiting.
+func TestSealDue(t *testing.T) {
+	t.Parallel()
+	s := openMem(t, vfs.NewMem())
+	defer s.Close()
+
+	// wantDue checks SealDue. The zero time with wantOK means at once.
+	wantDue := func(what string, want time.Time, wantOK bool) {
+		t.Helper()
+		if at, ok := s.SealDue(); !at.Equal(want) || ok != wantOK {
+			t.Errorf("%s: a seal is due at %v, %v, want %v, %v", what, at, ok, want, wantOK)
+		}
+	}
+
+	wantDue("empty", time.Time{}, false)
+	fx := fixtureAtLevel1(t, s, testkit.Key())
+	fx.raiseTo(LogLevel - 1)
+	fx.createPassport()
+	wantDue("before the log", time.Time{}, false)
+
+	fx.raiseToMaxLevel()
+	wantDue("never sealed", time.Time{}, true)
+	fx.now += 5000
+	fx.seal()
+	sealed := s.LastTime().Time()
+	wantDue("nothing since the seal", sealed.Add(time.Minute), true)
+
+	fx.createProvider("Vault")
+	wantDue("something since the seal", sealed.Add(time.Second), true)
+	fx.applySyntheticCreates(sealEntries / 256)
+	wantDue("much since the seal", time.Time{}, true)
+
+	fx.seal()
+	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
+}
+
+// A node that followed the journal has no seal yet when the level rises. So one is due at once.
+func TestSealIsDueWhenTheLevelRises(t *testing.T) {
+	t.Parallel()
+	s := openMem(t, vfs.NewMem())
+	defer s.Close()
+	fx := fixtureAtLevel1(t, s, testkit.Key())
+	fx.raiseTo(LogLevel - 1)
+	fx.createPassport()
+	must(t, followAll(s))
+
+	fx.raiseToMaxLevel()
+	if wantDue, ok := s.SealDue(); !ok || wantDue.After(start.Time()) {
+		t.Errorf("due at %v, %v, want at once", wantDue, ok)
+	}
+}
+
+// A seal adds one journal entry, whose subject is the root of the map. A Raft entry may have only one seal.
+func TestSealCommand(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	fx.createPassport()
+	seal := SealProposal().Command()
+	next := fx.store.NextPosition()
+	r := fx.propose(seal, seal)
+	switch {
+	case r[0].Err != nil:
+		t.Errorf("first seal: r[0].Err = %v, want nil", r[0].Err)
+	case r[0].Position != next:
+		t.Errorf("first seal: r[0].Position = %v, want %v", r[0].Position, next)
+	case r[0].Seq != fx.store.Incarnations().Present().Number:
+		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Incarnations().Present().Number)
+	}
+
+	switch {
+	case !errors.Is(r[1].Err, registry.Conflict):
+		t.Errorf("second seal in the same entry: r[1].Err = %v, want %v", r[1].Err, registry.Conflict)
+	case fx.store.NextPosition() != next+1:
+		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", fx.store.NextPosition(), next+1)
+	}
+
+	entries, err := fx.store.Journal(next, 2)
+	must(t, err)
+	switch {
+	case len(entries) != 1:
+		t.Errorf("journal entry of the seal: len(entries) = %v, want 1", len(entries))
+	case entries[0].Type != registry.EntrySeal:
+		t.Errorf("journal entry of the seal: entries[0].Type = %v, want %v", entries[0].Type, registry.EntrySeal)
+	case entries[0].Salt != nil:
+		t.Errorf("journal entry of the seal: entries[0].Salt = %v, want nil", entries[0].Salt)
+	case entries[0].Object != nil:
+		t.Errorf("journal entry of the seal: entries[0].Object = %v, want nil", entries[0].Object)
+	case entries[0].ID != "":
+		t.Errorf("journal entry of the seal: entries[0].ID = %q, want it empty", entries[0].ID)
+	case entries[0].Subject != registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()):
+		t.Errorf("journal entry of the seal: entries[0].Subject = %v, want %v",
+			entries[0].Subject, registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()))
+	}
+}
+
+// The channel of Grown(true) is closed by any journal entry. That of Grown(false) ignores seals.
+func TestSealWakesOnlySealWatchers(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	wantWoken := func(what string, grown <-chan struct{}, want bool) {
+		t.Helper()
+		select {
+		case <-grown:
+			if !want {
+				t.Errorf("%s woke a watcher that does not wait for it", what)
+			}
+		default:
+			if want {
+				t.Errorf("%s did not wake its watcher", what)
+			}
+		}
+	}
+
+	entries, all := fx.store.Grown(false), fx.store.Grown(true)
+	fx.seal()
+	wantWoken("a seal", entries, false)
+	wantWoken("a seal", all, true)
+
+	all = fx.store.Grown(true)
+	fx.createPassport()
+	wantWoken("a passport", entries, true)
+	wantWoken("a passport", all, true)
+}
+
+// Every named entry type is produced by some command, except the reserved types for credentials.
+func TestEveryEntryTypeHasProducer(t *testing.T) {
+	t.Parallel()
+	made := []registry.EntryType{registry.EntryPolicy, registry.EntrySeal, registry.EntryZone, registry.EntryMoved,
+		registry.EntryArrived}
+	for _, typ := range actEntries {
+		made = append(made, typ)
+	}
+
+	for _, typ := range standingEntries {
+		made = append(made, typ)
+	}
+
+	for _, c := range commands {
+		made = append(made, c.entries...)
+	}
+
+	var missing []registry.EntryType
+	for typ := range 256 {
+		if typ := registry.EntryType(typ); typ.String() != "" && !slices.Contains(made, typ) {
+			missing = append(missing, typ)
+		}
+	}
+
+	want := []registry.EntryType{registry.EntryCredentialValid, registry.EntryCredentialSuspended,
+		registry.EntryCredentialRevoked}
+	if !slices.Equal(missing, want) {
+		t.Errorf("nothing makes entries of the types %v, want %v", missing, want)
+	}
+}
+
+// A flipped bit in the log or the map is found, and the error says in which of them.
+func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
+	t.Parallel()
+	fs := vfs.NewMem()
+	fx := fixtureOn(t, openMem(t, fs))
+	for range 3 {
+		for range 8 {
+			fx.createPassport()
+		}
+		fx.seal()
+	}
+
+	flip := func(key []byte, i int) {
+		_, err := committed{fx.store.db}.view(key, func(v []byte) error {
+			bad := slices.Clone(v)
+			bad[i] ^= 1
+			return fx.store.db.Set(key, bad, pebble.NoSync)
+		})
+		must(t, err)
+	}
+
+	// The key spaces are H for the head with both roots, L for the log's tiles, M for the map's rows and B for its
+	// buckets.
+	cases := []struct {
+		space    byte
+		bytes    []int
+		wantText string
+	}{
+		{'H', []int{0, 7, 8, 39}, "the log"},
+		{'H', []int{40, 71}, "Merkle map"},
+		{'L', []int{0, 31}, "the log"},
+		// Bytes 0 to 7 of a row say since when the rest holds. An earlier time changes nothing.
+		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
+		{'B', []int{0, 31}, "Merkle map"},
+	}
+
+	for _, c := range cases {
+		keys, err := fx.store.writer.keysWithPrefix([]byte{'l', c.space}, 1000)
+		must(t, err)
+		if len(keys) == 0 {
+			t.Errorf("there are no rows in space %c", c.space)
+		}
+
+		for _, key := range keys {
+			for _, i := range c.bytes {
+				flip(key, i)
+				if err := fx.store.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), c.wantText) {
+					t.Errorf("row %q, byte %d: got %v, want an error that says %q", key, i, err, c.wantText)
+				}
+				flip(key, i) // repairs the row
+			}
+		}
+	}
+
+	fx.checkIntegrity()
+
+	// A corrupt head is found as soon as the store opens.
+	flip([]byte("lH"), 7)
+	must(t, fx.store.Close())
+	if _, err := Open("state", Options{FS: fs}); err == nil || !strings.Contains(err.Error(), "the log") {
+		t.Errorf("Open with a corrupt head: got %v, want an error that names the log", err)
+	}
+}
+
+// However many seals come before and after an erasure, the files keep nothing of what was erased.
+func TestSealsDoNotDelayErasure(t *testing.T) {
+	t.Parallel()
+	s, dir := openOnDisk(t)
+	defer s.Close()
+	fx := fixtureOn(t, s)
+	o := fx.createProvider("Vault")
+	secrets := make(map[string][]byte)
+	p, ds, ops := fx.createDeactivatedPassport(o)
+
+	// Collect the bytes that must disappear.
+	for _, op := range ops {
+		secrets["signature of "+string(op.Act)] = op.Message().Signature()
+	}
+
+	for _, d := range ds {
+		secrets["disclosure "+d.Strand.ID] = []byte(d.Text)
+	}
+
+	entries, err := s.Journal(0, 100)
+	must(t, err)
+	for i, e := range entries {
+		if e.Subject == p.id.Subject() || e.Subject == ds[0].Subject(p.id) || e.Subject == ds[1].Subject(p.id) {
+			secrets[fmt.Sprintf("salt of entry %d (%s)", i, e.Type)] = e.Salt[:]
+		}
+	}
+
+	for range 20 {
+		fx.createPassport()
+		fx.seal()
+	}
+
+	fx.now += window + 10
+	erase := fx.signOp(p, registry.Erase, firstKey, noUndo, nil)
+	fx.mustApply(p, erase)
+	secrets["signature of erase"] = erase.Message().Signature()
+	fx.sweepAll()
+
+	for range 20 {
+		fx.seal()
+	}
+
+	must(t, s.CompactErased(t.Context()))
+	all := diskContents(t, s, dir)
+	for name, secret := range secrets {
+		if strings.Contains(all, string(secret)) {
+			t.Errorf("%s is still in the files", name)
+		}
+	}
+	fx.checkIntegrity()
+}
+
+// Verifying a large map takes minutes, and ends when the caller gives up.
+func TestMapCheckStopsOnCancel(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	fx.createPassport()
+	fx.seal()
+	ctx, cancel := context.WithCancel(t.Context())
+
+	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
+		cancel() // all leaves come at once, so what follows is the map
+		return readLeaves(fx.store.db, uint64(from), fx.store.NextPosition())
+	})
+
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want it to be canceled", err)
+	}
+}
+
+// The first policy in the journal is the one in force when the level rises, whatever its version. A registry
+// whose level rises before it has a policy begins with its first one.
+func TestPoliciesInTheJournal(t *testing.T) {
+	t.Parallel()
+	for _, before := range []uint64{0, 1, 3} { // versions before the level rises
+		s := openMem(t, vfs.NewMem())
+		fx := &fixture{t: t, store: s, now: start, accreditationKey: testkit.Key()}
+		p := registry.DefaultPolicy(testCountry)
+		p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
+		p.Iat = start.Unix()
+
+		for ; p.Version <= before; p.Version++ {
+			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
+		}
+
+		fx.raiseToMaxLevel()
+		for range 2 {
+			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
+			p.Version++
+		}
+
+		fx.seal()
+		entries, err := s.Journal(0, 10)
+		must(t, err)
+		first := max(before, 1)
+		if want := p.Version - first + 1; uint64(len(entries)) != want { // and the seal
+			t.Fatalf("after %d policies: %d entries, want %d", before, len(entries), want)
+		}
+
+		for i, e := range entries[:len(entries)-1] {
+			signed, err := registry.ParseSignedPolicy(e.Object)
+			must(t, err)
+			switch {
+			case e.Type != registry.EntryPolicy:
+				t.Errorf("after %d policies, entry %d: Type = %v, want %v", before, i, e.Type, registry.EntryPolicy)
+			case e.Seq != uint64(i):
+				t.Errorf("after %d policies, entry %d: Seq = %v, want %v", before, i, e.Seq, uint64(i))
+			case signed.Version != first+uint64(i):
+				t.Errorf("after %d policies, entry %d: signed.Version = %v, want %v", before, i, signed.Version, first+uint64(i))
+			case e.Subject != registry.SubjectKey(merkle.PolicyKey(string(testCountry))):
+				t.Errorf("after %d policies, entry %d: Subject = %v, want %v",
+					before, i, e.Subject, registry.SubjectKey(merkle.PolicyKey(string(testCountry))))
+			case commitmentOf(*e.Salt, string(e.Object)) != e.Commitment:
+				t.Errorf("after %d policies, entry %d: recomputed commitment = %x, want %x",
+					before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
+			}
+		}
+
+		fx.checkIntegrity()
+		must(t, s.Close())
+	}
+}
+
+// FollowLog starts from a state that a seal has since replaced. It must not report the changed rows as damage.
+func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
+	t.Parallel()
+	fx := fixtureAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
+	defer fx.store.Close()
+	alice := fx.createPassport()
+	must(t, followAll(fx.store))
+	fx.mustUpdate(alice, firstKey, alice.record())
+	before := fx.store.visible.Load()
+	fx.raiseToMaxLevel()
+	fx.seal()
+	_, err := fx.store.followFrom(before)
+	must(t, err)
+	fx.checkIntegrity()
+}
+
+// Registry time stands still while it is ahead of the clock. Two restores of one backup must differ all the
+// same.
+func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	var epochs [2]uint64
+	for i := range epochs {
+		fx := newFixture(t)
+		fx.now = fx.now - window + registry.Millis(i)
+		fx.index += uint64(i) // the index decides the seed
+		epochs[i] = fx.mustSucceed(fx.submit(IncarnationProposal(0, 1), nil, nil)).Seq
+	}
+
+	if epochs[0] == epochs[1] {
+		t.Errorf("both restores have the epoch %d, want different ones", epochs[0])
+	}
+}

@@ -1,0 +1,148 @@
+package state
+
+import (
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+)
+
+// The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache.
+// A larger cache gains little: within a node's 1 GiB it could hold only a few per cent of the data blocks, and the
+// operating system caches the files in free memory anyway.
+const (
+	DefaultCacheBytes    = 128 << 20
+	DefaultMemTableBytes = 16 << 20
+	DefaultOpenFiles     = 4096
+)
+
+// Options are settings of one node. No setting changes what ApplyBatch writes. The zero value is a good
+// default.
+type Options struct {
+	FS vfs.FS // nil: the operating system's
+
+	// Zone is the root zone, the signed list of all countries' registries. Only Check uses it. If it is nil, Check
+	// rejects transfers and everything that comes from another country.
+	Zone Zone
+
+	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
+	CacheBytes int64
+
+	// MemTableBytes is the size of a memtable. Usually there are two, and up to memTables while a flush is
+	// slow. 0 means DefaultMemTableBytes.
+	MemTableBytes uint64
+
+	// OpenFiles is how many files of the state are kept open. 0 means DefaultOpenFiles.
+	OpenFiles int
+
+	// ReadOnly opens the state only for reading, for example to inspect a snapshot. ApplyBatch then fails.
+	ReadOnly bool
+
+	// OnBackgroundError is called when the disk begins to refuse writes. It may be nil; DiskError returns the
+	// error in any case. It is called from any goroutine, and must neither block nor call the Store.
+	OnBackgroundError func(error)
+
+	// OnBadSignature is called by ApplyBatch for each command whose signature does not verify. It may be nil, and must neither
+	// block nor call the Store.
+	OnBadSignature func(BadSignature)
+
+	// OnFatal is called when Pebble cannot continue, for example because it cannot write its manifest. It must end
+	// the process. The data on disk remains consistent. If OnFatal is nil, the store panics.
+	OnFatal func(error)
+}
+
+// memTables is how many memtables may wait for a flush before writes block.
+const memTables = 4
+
+func (o Options) withDefaults() Options {
+	if o.FS == nil {
+		o.FS = vfs.Default
+	}
+	if o.Zone == nil {
+		o.Zone = noZone
+	}
+	if o.CacheBytes == 0 {
+		o.CacheBytes = DefaultCacheBytes
+	}
+	if o.MemTableBytes == 0 {
+		o.MemTableBytes = DefaultMemTableBytes
+	}
+	if o.OpenFiles == 0 {
+		o.OpenFiles = DefaultOpenFiles
+	}
+	if o.OnBackgroundError == nil {
+		o.OnBackgroundError = func(error) {}
+	}
+	if o.OnBadSignature == nil {
+		o.OnBadSignature = func(BadSignature) {}
+	}
+	if o.OnFatal == nil {
+		o.OnFatal = func(err error) { panic(err) }
+	}
+	return o
+}
+
+// The layout of SSTables. A block has about three passports. Larger blocks compress better, but without cgo each block that
+// a lookup reads becomes garbage twice: compressed and decompressed. The sizes were measured; see BenchmarkDisk.
+const (
+	blockSize      = 4 << 10
+	lastLevelFiles = int64(32 << 20) // kept small, so that scrubbing an erased row rewrites little
+)
+
+// flushesPerCompaction is how many flushed memtables are merged into the next level together. Keys are random, so each such
+// compaction rewrites that whole level. More flushes at a time write less, but a lookup checks a Bloom filter for each.
+const flushesPerCompaction = 4
+
+// pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
+func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
+	p := &pebble.Options{
+		Cache:                       pebble.NewCache(o.CacheBytes),
+		MemTableSize:                o.MemTableBytes,
+		MemTableStopWritesThreshold: memTables,
+		DisableWAL:                  true, // the Raft log replaces it (DESIGN 9, rule 5)
+		ReadOnly:                    o.ReadOnly,
+		ErrorIfNotExists:            o.ReadOnly,
+		FormatMajorVersion:          pebble.FormatTableFormatV6,
+		L0CompactionThreshold:       2 * flushesPerCompaction, // Pebble compacts at half this many sublevels
+		L0StopWritesThreshold:       64,
+		LBaseMaxBytes:               64 << 20,
+		MaxOpenFiles:                o.OpenFiles,
+		Logger:                      pebbleLogger{o.OnFatal},
+	}
+	d.Configure(p)
+
+	// With a single slot, one slow compaction lets the flushes pile up until Pebble stops all writes. The second is used for a scrub,
+	// and when work has piled up.
+	p.CompactionConcurrencyRange = func() (lower, upper int) { return 1, 2 }
+	// A compaction over three levels can be ten times as large as one over two.
+	p.Experimental.MultiLevelCompactionHeuristic = pebble.NoMultiLevel{}
+
+	for i := range p.Levels {
+		l := &p.Levels[i]
+		l.BlockSize = blockSize
+		l.FilterPolicy = bloom.FilterPolicy(10) // bits per key
+		l.Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
+	}
+	// Files have 4 MiB in the first level, and twice as much in each further one, up to lastLevelFiles.
+	for i := range p.TargetFileSizes {
+		p.TargetFileSizes[i] = min(int64(4<<20)<<i, lastLevelFiles)
+	}
+	return p
+}
+
+// pebbleLogger is Pebble's logger. It logs nothing: packages below node do not log, and the store learns what
+// matters from events and errors.
+type pebbleLogger struct{ fatal func(error) }
+
+func (pebbleLogger) Infof(string, ...any)  {}
+func (pebbleLogger) Errorf(string, ...any) {}
+
+// Fatalf never returns, because Pebble relies on that. It blocks the goroutine until the process ends.
+func (q pebbleLogger) Fatalf(format string, args ...any) {
+	q.fatal(pebbledisk.PlainError(fmt.Errorf(format, args...)))
+	select {}
+}

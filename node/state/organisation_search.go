@@ -1,0 +1,167 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Limits of a search for organisations.
+const (
+	DefaultOrganisations = 100  // default size of a page
+	MaxOrganisations     = 1000 // maximum size of a page
+	LookedAt             = 32   // maximum number of organisations that one call examines
+)
+
+// OrganisationQuery selects organisations. An empty field does not restrict the selection.
+type OrganisationQuery struct {
+	Role               registry.Role
+	Name               string // prefix of the name; case and accents are ignored
+	Domain, LEI        string // exact
+	Status             registry.OrgStatus
+	IncludeDeactivated bool
+	ByName             bool   // sort by name, also without a Name
+	After              string // cursor: the result "next" of the previous call
+	Limit              int    // at most MaxOrganisations; 0 is DefaultOrganisations
+
+	fold func(string) string // normalises case and accents as the index does
+}
+
+// foldingIn returns the function that normalises names for the index. It depends on the cluster version stored in r.
+func foldingIn(r reader) (func(string) string, error) {
+	var counters countersRow
+	if _, err := r.view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
+		return nil, fmt.Errorf("read organisations: %w", err)
+	}
+	return func(name string) string { return indexForms(counters.Level, name)[0] }, nil
+}
+
+// Organisations returns one page of the organisations that match q. They are sorted by name if q has a Name or ByName but
+// neither LEI nor Domain, and otherwise by the digests in their identifiers.
+//
+// next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although
+// next is set, because one call examines at most LookedAt records. The error's kind is Invalid for a bad q.After.
+func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, err error) {
+	if q.Limit <= 0 {
+		q.Limit = DefaultOrganisations
+	}
+	q.Limit = min(q.Limit, MaxOrganisations)
+
+	snap := s.snapshot()
+	defer snap.close()
+	q.fold, err = foldingIn(committed{snap.Snapshot})
+	if err != nil {
+		return nil, "", err
+	}
+
+	prefix := q.prefix()
+	from := prefix
+	if q.After != "" {
+		from, err = jws.DecodeBase64(q.After)
+		if err != nil || !bytes.HasPrefix(from, prefix) {
+			return nil, "", registry.Errorf(registry.Invalid, "query parameter 'after' is invalid: "+
+				"use the value of the field 'next' from the previous page, with the same query")
+		}
+		from = append(from, 0) // the first key after the cursor
+	}
+
+	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: prefixEnd(prefix)})
+	if err != nil {
+		return nil, "", fmt.Errorf("read organisations: %w", err)
+	}
+
+	var last []byte
+	examined := 0
+	ok := it.First()
+	for ; ok && err == nil; ok = it.Next() {
+		if len(views) >= q.Limit || examined >= LookedAt {
+			break
+		}
+		last = append(last[:0], it.Key()...)
+		examined++
+
+		var v *View
+		v, err = s.selected(committed{snap.Snapshot}, it.Key(), &q)
+		if v != nil {
+			views = append(views, v)
+		}
+	}
+	if ok { // the loop stopped before the end of the index
+		next = jws.EncodeBase64(last)
+	}
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+		return nil, "", fmt.Errorf("read organisations: %w", err)
+	}
+	return views, next, nil
+}
+
+// prefix returns the prefix of the index keys to scan, in the most selective index for q.
+func (q *OrganisationQuery) prefix() []byte {
+	switch {
+	case q.LEI != "":
+		return indexPrefix(indexLEI, q.LEI)
+	case q.Domain != "":
+		return indexPrefix(indexDomain, q.Domain)
+	case q.Name != "" || q.ByName:
+		k := indexPrefix(indexName, q.fold(q.Name))
+		return k[:len(k)-1] // drop the terminating 0, so that longer names match too
+	}
+	return indexPrefix(indexAll, "")
+}
+
+// selected returns the view of the organisation that an index key names, or nil if q does not select it.
+func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, error) {
+	ref := ref(key[len(key)-len(ref{}):])
+
+	// Role and status have no index. Filter by the cache first, because parsing a record takes ten times as long.
+	if q.Role != "" || q.Status != "" {
+		cached, err := s.organisation(ref)
+		if err != nil {
+			return nil, err
+		}
+		if cached.record != nil && !q.selects(cached.Status, cached.Standing, cached.record) {
+			return nil, nil
+		}
+	}
+
+	stamp := s.stamp(ref) // lets the caller cache the view; must be taken before the read
+	rec, err := loadRecord(r, ref.id())
+	if err == nil && rec == nil {
+		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", ref.id())
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	v, err := s.view(rec, stamp)
+	if err != nil || !q.selects(v.Status, v.Organisation.Standing, v.Organisation.Record) {
+		return nil, err
+	}
+	return v, nil
+}
+
+// selects reports whether an organisation matches all filters of q. status says whether its record is active or
+// deactivated. standing is its accreditation status, which q.Status filters.
+func (q *OrganisationQuery) selects(status registry.Status, standing registry.OrgStatus, r *registry.Record) bool {
+	switch {
+	case status != registry.Active && !q.IncludeDeactivated:
+		return false
+	case q.Status != "" && standing != q.Status:
+		return false
+	case q.Role != "" && !slices.Contains(r.Roles, q.Role):
+		return false
+	case q.LEI != "" && r.LEI != q.LEI:
+		return false
+	case q.Domain != "" && r.Domain != q.Domain:
+		return false
+	}
+	return q.Name == "" || strings.HasPrefix(q.fold(r.Name), q.fold(q.Name))
+}

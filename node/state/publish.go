@@ -1,0 +1,385 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/node/state/trees"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file stores the published checkpoint, which is the signed size and root of the Merkle log, and gives signers
+// and readers access to the log.
+//
+// The log has one leaf for each entry of the journal, the registry's change feed. A checkpoint always ends in a seal:
+// a leaf with the root of the Merkle map, which summarises the entries of each record. A restore from a backup begins
+// a new incarnation (or epoch) of the journal. Each incarnation signs under its own log name, the origin.
+
+// Publication is the newest signed checkpoint in one incarnation of the journal (DESIGN 11). It must not be modified.
+type Publication struct {
+	proof.Checkpoint        // without Quorum
+	Key              string // note verifier key of the log's signature
+
+	// The parts that all proof bundles for this checkpoint share.
+	seal      proof.Seal
+	sealProof string
+	subjects  *merkle.Map // the map as of the seal; nil if the seal was more than maxRewind entries old at startup
+}
+
+// maxRewind limits how many journal entries a node reads at startup to roll the newest map back to the published one.
+// The published seal is older than that only if the registry has stopped publishing.
+const maxRewind = 1 << 16
+
+// checkpointRow holds the bytes of the last CheckpointCommand of an incarnation.
+type checkpointRow struct {
+	_       struct{} `cbor:",toarray"`
+	Command []byte
+}
+
+// CheckpointProposal returns a proposal to publish a signed checkpoint. key is the note verifier key of its
+// signature. The command must be alone in its entry.
+func CheckpointProposal(key, signed string) (Proposal, error) {
+	c := Command{Type: CheckpointCommand, Bytes: []byte(key + "\n" + signed)}
+	_, err := parsePublication(c.Bytes)
+	return Proposal{c}, err
+}
+
+// parsePublication parses the content of a CheckpointCommand, and verifies the checkpoint's signature.
+func parsePublication(command []byte) (*Publication, error) {
+	key, signed, _ := strings.Cut(string(command), "\n")
+	checkpoint, err := openCheckpoint(key, signed)
+	if err != nil {
+		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: the error must not look like a rejected command
+	}
+	return &Publication{Checkpoint: checkpoint, Key: key}, nil
+}
+
+// openCheckpoint verifies a signed checkpoint with a note verifier key, and parses it.
+func openCheckpoint(key, signed string) (proof.Checkpoint, error) {
+	verifier, err := note.NewVerifier(key)
+	if err != nil {
+		return proof.Checkpoint{}, err
+	}
+	if _, err := note.Open([]byte(signed), note.VerifierList(verifier)); err != nil {
+		return proof.Checkpoint{}, err
+	}
+	return proof.ParseCheckpoint(signed)
+}
+
+// applyCheckpoint publishes the checkpoint of the newest seal. If this node's log has a different root, the node stops.
+func (a *applier) applyCheckpoint(c *Command) (Result, error) {
+	p, err := parsePublication(c.Bytes)
+	if err != nil {
+		return Result{}, c.unreadable(err)
+	}
+
+	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the log to
+	// Pebble before the rest of its Raft entry is written. After a crash in between, the node would replay the entry
+	// with a log that is ahead of the checkpoint, and reject a command that the other nodes accepted.
+	if len(a.batch.Commands) != 1 {
+		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
+	}
+
+	t := *a.pending.trees
+	if !a.pending.sealed() || p.Size != t.Log.Size() {
+		return Result{}, registry.Errorf(registry.Conflict,
+			"the checkpoint of size %d was not published: it does not end in the log's newest seal entry",
+			p.Size)
+	}
+	if p.Root != t.Log.Root() {
+		return Result{}, fmt.Errorf("the log of this node has the root hash %s at size %d, but a majority of the voters has %s: %s",
+			t.Log.Root(), p.Size, p.Root, IfRootDiffers)
+	}
+
+	if err := a.addSealProof(p); err != nil {
+		return Result{}, err
+	}
+	t.Kept = p.Size // later seals must preserve the map of this size, because proofs are built against it
+	p.subjects = &t.Map
+	a.pending.trees = &t
+	a.pending.publication = p
+	a.w.published = true
+	return Result{}, a.w.setRow(checkpointKey(p.Epoch), &checkpointRow{Command: c.Bytes})
+}
+
+// IfRootDiffers tells the operator what to do with a node whose log differs from that of the majority.
+const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: " +
+	"it gets the state of the others"
+
+// addSealProof fills in the checkpoint's seal and the proof that the seal is the log's last leaf.
+func (s *Store) addSealProof(p *Publication) error {
+	seal, hashes, err := s.Log().proveSeal(p.Size, p.Root)
+	if err != nil {
+		return err
+	}
+
+	root, epoch, _ := seal.Seal()
+	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(seal.Time())}
+	p.Epoch = epoch
+	p.Time = p.seal.Time.Time()
+	p.sealProof = p.SealProof(hashes)
+	return nil
+}
+
+// loadPublications reads the last checkpoint of each incarnation, and rebuilds the map as of the published seal.
+func (s *Store) loadPublications(into *visibleState) error {
+	for _, i := range into.incarnations {
+		var row checkpointRow
+		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		// The checkpoint of the previous incarnation, if there was one, becomes a former checkpoint.
+		into.endPublication()
+		if found && err == nil {
+			into.publication, err = parsePublication(row.Command)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot read the published checkpoint: %w", err)
+		}
+	}
+
+	p := into.publication
+	t := into.trees
+	if p == nil {
+		return nil
+	}
+	if err := s.addSealProof(p); err != nil {
+		return err
+	}
+	if t.Log.Size()-p.Size > maxRewind {
+		return nil
+	}
+
+	since, err := readLeaves(s.db, uint64(p.Size), uint64(t.Log.Size()))
+	if err != nil {
+		return err
+	}
+	t.Kept = p.Size
+	m, err := t.KeptMap(s.db, since)
+	if err == nil && m.Root() != merkle.Hash(p.seal.Root) {
+		err = errors.New("the Merkle map's stored rows do not match the root hash recorded in the log")
+	}
+	if err != nil {
+		return fmt.Errorf("cannot read the published Merkle map: %w", err)
+	}
+	p.subjects = &m
+	return nil
+}
+
+// endPublication retires the published checkpoint when its incarnation ends. It is no longer used for proofs, because
+// readers may have seen later checkpoints that the registry has lost.
+func (cur *visibleState) endPublication() {
+	if cur.publication != nil {
+		cur.former = append(slices.Clip(cur.former), cur.publication.Note)
+	}
+	cur.publication = nil
+}
+
+// sealed reports whether the log ends in a seal of the present incarnation.
+func (cur *visibleState) sealed() bool {
+	_, epoch, ok := cur.lastLeaf.Seal()
+	return ok && epoch == cur.incarnations.Present().Number
+}
+
+// Log gives signers and readers access to a store's Merkle log (DESIGN 11, 13). It is safe for concurrent use.
+type Log struct{ s *Store }
+
+// Log returns the log of the journal.
+func (s *Store) Log() Log { return Log{s} }
+
+// Head returns the size and the root of the log, published or not.
+func (l Log) Head() (size int64, root merkle.Hash) {
+	log := l.s.visible.Load().trees.Log
+	return log.Size(), log.Root()
+}
+
+// Published returns the newest checkpoint, or nil if none was published in the present incarnation.
+func (l Log) Published() *Publication { return l.s.visible.Load().publication }
+
+// Latest returns the newest checkpoint of any incarnation, or nil if there is none.
+func (l Log) Latest() (*Publication, error) {
+	if p := l.Published(); p != nil {
+		return p, nil
+	}
+
+	for _, i := range slices.Backward(l.s.Incarnations()) {
+		var row checkpointRow
+		found, err := committed{l.s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		if err != nil {
+			return nil, err
+		}
+		if !found {
+			continue
+		}
+
+		p, err := parsePublication(row.Command)
+		if err != nil {
+			return nil, err
+		}
+		return p, l.s.addSealProof(p)
+	}
+	return nil, nil
+}
+
+// Checkpoint returns the checkpoint that b would publish, or nil. Its signature is valid, under the key that the command names.
+func (b *Batch) Checkpoint() *Publication {
+	if len(b.Commands) != 1 || b.Commands[0].Type != CheckpointCommand {
+		return nil
+	}
+	p, _ := parsePublication(b.Commands[0].Bytes)
+	return p
+}
+
+// Match returns p with the time of its seal if p is a checkpoint of the log's newest seal, and otherwise nil.
+func (l Log) Match(p *Publication) (*Publication, error) {
+	cur := l.s.visible.Load()
+	if log := cur.trees.Log; !cur.sealed() || p.Size != log.Size() || p.Root != log.Root() {
+		return nil, nil
+	}
+
+	matching := *p
+	if err := l.s.addSealProof(&matching); err != nil {
+		return nil, err
+	}
+	return &matching, nil
+}
+
+// NextPublished returns a channel that is closed when another checkpoint is published. To miss none, take the
+// channel before the call of Published.
+func (l Log) NextPublished() <-chan struct{} {
+	l.s.notifier.mu.Lock()
+	defer l.s.notifier.mu.Unlock()
+	return l.s.notifier.published
+}
+
+// Former returns the last signed checkpoint that the registry still has of each earlier incarnation, oldest
+// first. The caller must not modify the list.
+func (l Log) Former() []string { return l.s.visible.Load().former }
+
+// Unpublished returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
+// origin. ok is false if the newest seal is published already, or belongs to an earlier incarnation.
+func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
+	cur := l.s.visible.Load()
+	log := cur.trees.Log
+	present := cur.incarnations.Present()
+	if !cur.sealed() || cur.publication != nil && cur.publication.Size == log.Size() {
+		return c, false
+	}
+
+	// The origin ends in the incarnation's number, unless the journal was certainly never restored. That is certain
+	// only if the first incarnation began with an empty journal: the first cluster version did not record restores.
+	suffix := present.Number
+	if len(cur.incarnations) == 1 && present.Position == 0 {
+		suffix = 0
+	}
+	return proof.Checkpoint{
+		Origin: proof.Origin(host, cur.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
+		Epoch: present.Number, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
+	}, true
+}
+
+// Holds checks that the stored log has this root at this size, and that its last leaf at that size is a seal.
+//
+// The error wraps proof.ErrOtherRoot only if the head of the log proves a different root. A failed read or a damaged
+// tile never causes that error.
+func (l Log) Holds(size int64, root merkle.Hash) error {
+	_, _, err := l.proveSeal(size, root)
+	if err == nil {
+		return nil
+	}
+
+	var head proof.Checkpoint
+	head.Size, head.Root = l.Head()
+	if size > 0 && size <= head.Size {
+		prefix, prefixErr := head.Prefix(size, trees.Tiles{Reader: l.s.db})
+		if prefixErr == nil && prefix.Root != root {
+			return fmt.Errorf("%w: %w", proof.ErrOtherRoot, err)
+		}
+	}
+	return err
+}
+
+// Growth returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
+func (l Log) Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
+	p, err := l.Prefix(size, c)
+	return p.Growth, err
+}
+
+// Prefix is Growth together with the log's root at that size.
+func (l Log) Prefix(size int64, c proof.Checkpoint) (proof.Prefix, error) {
+	return c.Prefix(size, trees.Tiles{Reader: l.s.db})
+}
+
+// proveSeal returns the last leaf of the log at this size, and its inclusion proof. It fails unless the leaf is a seal
+// and the proof leads to root.
+func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes []merkle.Hash, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("cannot use the stored log at size %d: %w", size, err)
+		}
+	}()
+
+	tiles := trees.Tiles{Reader: l.s.db}
+	log, err := merkle.OpenLog(size, tiles)
+	if err != nil {
+		return seal, nil, err
+	}
+	hashes, err = log.ProveLeaf(size-1, tiles)
+	if err != nil {
+		return seal, nil, err
+	}
+	seal, err = readLeaf(l.s.db, size-1)
+	if err != nil {
+		return seal, nil, err
+	}
+
+	if seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil {
+		return seal, nil, fmt.Errorf("the log has the root hash %s: either that is not the expected hash %s, "+
+			"or the log's last entry is not a valid seal (the entry that holds the Merkle map's root)", log.Root(), root)
+	}
+	return seal, hashes, nil
+}
+
+// Tile returns a tile (a block of up to 256 hashes or entries) as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
+// is NotFound if the published log does not have the whole tile.
+func (l Log) Tile(t merkle.Tile) ([]byte, error) {
+	if p := l.Published(); p == nil || !t.In(p.Size) {
+		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint gives the log's current size",
+			t.Path())
+	}
+	return l.PendingTile(t)
+}
+
+// PendingTile is Tile for the log up to its newest seal, published or not. An auditor needs these leaves
+// before it cosigns them.
+func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
+	if cur := l.s.visible.Load(); !cur.sealed() || !t.In(cur.trees.Log.Size()) {
+		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+
+			"that part of the log has not been sealed for a checkpoint",
+			t.Path())
+	}
+
+	if t.Level == merkle.Entries {
+		from := uint64(t.Index) * 256
+		leaves, err := readLeaves(l.s.db, from, from+uint64(t.Width))
+		entries := make([]byte, 0, len(leaves)*(2+merkle.LeafSize))
+		for _, leaf := range leaves {
+			entries = merkle.AppendEntry(entries, leaf)
+		}
+		return entries, err
+	}
+
+	hashes, err := trees.Tiles{Reader: l.s.db}.Tile(t)
+	size := t.Width * len(merkle.Hash{})
+	if err == nil && len(hashes) < size {
+		err = fmt.Errorf("read %s: the stored value has the wrong length, %d bytes", t.Path(), len(hashes))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return hashes[:size], nil
+}

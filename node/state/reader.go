@@ -1,0 +1,72 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+)
+
+// This file has the readers for committed rows. The third implementation of reader is writer, which also sees
+// uncommitted writes.
+
+// reader reads rows by key. view calls f with the value, which is valid only during the call. found reports
+// whether there is such a row.
+type reader interface {
+	view(key []byte, f func(value []byte) error) (found bool, err error)
+}
+
+// committed reads committed rows: the newest from a *pebble.DB, or those of a *pebble.Snapshot.
+type committed struct{ pebble.Reader }
+
+func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
+	value, closer, err := c.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+	}
+	err = f(value)
+	return true, errors.Join(err, closer.Close())
+}
+
+// bloomReader is a reader for rows that usually do not exist, such as the record of a create. It checks the Bloom
+// filters of all LSM levels before it reads a block. Pebble's Get, which committed uses, skips the filters of the lowest
+// level, where nearly all rows are, and so reads a block from the disk to find nothing.
+//
+// A bloomReader sees the rows as of its first read, until close resets it. It is not safe for concurrent use.
+type bloomReader struct {
+	db pebble.Reader
+	it *pebble.Iterator
+}
+
+func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err error) {
+	if p.it == nil {
+		p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
+		if err != nil {
+			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+		}
+	}
+
+	if !p.it.SeekPrefixGE(key) {
+		if err := p.it.Error(); err != nil {
+			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+		}
+		return false, nil
+	}
+	value, err := p.it.ValueAndErr()
+	if err != nil {
+		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+	}
+	return true, f(value)
+}
+
+func (p *bloomReader) close() {
+	if p.it != nil {
+		_ = p.it.Close() // view has returned its errors
+		p.it = nil
+	}
+}

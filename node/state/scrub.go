@@ -1,0 +1,232 @@
+package state
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file wipes erased data from the tables, which is called scrubbing. Deleting a key in Pebble only adds a tombstone, and the
+// old value stays in the files until a compaction. So ApplyBatch queues each such key (scrub_queue.go), and a pass forces the
+// compactions. A pass has three phases, each in bounded steps:
+//
+//  1. It writes each queued key again.
+//  2. It pushes the tables with these writes down to the last level. On the way they meet all old values (scrub_tables.go).
+//  3. It waits until the replaced tables are deleted.
+
+// scrubRow is the progress of the latest pass. It is a row of the state, so it matches the tables after a crash, and in a copy.
+type scrubRow struct {
+	_         struct{}        `cbor:",toarray"`
+	Clean     uint64          // no table holds what the Raft entries up to this index have erased
+	Through   uint64          // what Clean will be after the pass
+	Began     registry.Millis // by the caller's clock
+	Rewritten uint64          // the keys that were queued up to this index are written again
+	Fence     uint64          // Pebble's sequence number after the last of these writes; 0 during the first phase
+}
+
+// scrubPass is a scrubRow with what is only kept in memory.
+type scrubPass struct {
+	scrubRow
+
+	// The keys before position are done. After a restart, the next step finds it again from the tables.
+	position  []byte
+	compacted float64 // their share of the tables' bytes
+}
+
+// tableScrub is the part of a Store that scrubs.
+type tableScrub struct {
+	stepping *semaphore.Weighted // held during each step; guards changes of pass
+	pass     atomic.Pointer[scrubPass]
+	events   tableEvents
+}
+
+// ScrubStatus says how far erased data has left the tables.
+type ScrubStatus struct {
+	Clean    uint64          // no table holds what the Raft entries up to this index have erased
+	Running  bool            // a pass has begun, and needs more calls of ScrubStep
+	Began    registry.Millis // when the latest pass began; 0 if there was none, or CompactErased made it
+	Progress float64         // about which share of the running pass is done; 1 if none runs
+
+	// These count the compactions that ended during a step, since the store was opened.
+	CompactedBytes    uint64 // written by all of them
+	LargestCompaction uint64 // bytes read by the largest
+}
+
+// rewriteShare is the part of ScrubStatus.Progress that the first phase accounts for.
+const rewriteShare = 0.1
+
+// ScrubStatus returns the current status. It does not wait for a step.
+func (s *Store) ScrubStatus() ScrubStatus {
+	pass := s.scrub.pass.Load()
+	status := ScrubStatus{Clean: pass.Clean, Running: pass.Clean < pass.Through, Began: pass.Began, Progress: 1}
+	if status.Running {
+		rewritten := float64(pass.Rewritten-pass.Clean) / float64(pass.Through-pass.Clean)
+		status.Progress = rewriteShare*rewritten + (1-rewriteShare)*pass.compacted
+	}
+	status.CompactedBytes, status.LargestCompaction = s.scrub.events.totals()
+	return status
+}
+
+// CompactErased removes the bytes of erased and dropped data from the files of the store. It returns once the files
+// that held them are deleted. It rewrites the SSTables that contain such data, in the worst case all of them. Reads and
+// ApplyBatch continue meanwhile. The caller must also truncate the Raft log up to ErasureIndex, and delete older
+// snapshots of the state.
+//
+// To pace that work, use BeginScrub, ScrubStep and DequeueErasures instead.
+func (s *Store) CompactErased(ctx context.Context) error {
+	if err := s.BeginScrub(ctx, 0); err != nil {
+		return err
+	}
+	for s.ScrubStatus().Running {
+		if err := s.ScrubStep(ctx); err != nil {
+			return err
+		}
+	}
+	return s.DequeueErasures(ctx, s.ScrubStatus().Clean)
+}
+
+// BeginScrub begins a pass for everything that is erased so far, in place of a running one. It does nothing if the latest pass
+// covers all of that.
+func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
+	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.scrub.stepping.Release(1)
+
+	row := s.scrub.pass.Load().scrubRow
+	through := s.ErasureIndex()
+	if through <= row.Through {
+		return nil
+	}
+
+	// Flushes and compactions keep everything that an open snapshot can read.
+	if err := s.snaps.awaitOpen(ctx); err != nil {
+		return fmt.Errorf("cannot compact erased data while waiting for readers to finish: %w", err)
+	}
+
+	row.Through = through
+	row.Began = now
+	row.Fence = 0
+	return s.savePass(scrubPass{scrubRow: row})
+}
+
+// ScrubStep does the next step of the running pass, if there is one. The work of a step does not grow with the state. Reads and
+// ApplyBatch continue meanwhile. After an error, the next call repeats the step.
+func (s *Store) ScrubStep(ctx context.Context) error {
+	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.scrub.stepping.Release(1)
+
+	var err error
+	switch pass := *s.scrub.pass.Load(); {
+	case pass.Clean == pass.Through:
+	case pass.Rewritten < pass.Through:
+		err = s.rewriteStep(ctx, pass)
+	case pass.Fence == 0:
+		err = s.fenceStep(pass)
+	default:
+		err = s.compactStep(ctx, pass)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot remove erased data from the database files: %w", pebbledisk.PlainError(err))
+	}
+	return nil
+}
+
+// rewritePage is about how many queued keys one step writes again.
+const rewritePage = 1024
+
+func (s *Store) rewriteStep(ctx context.Context, pass scrubPass) error {
+	keys, reached, err := s.queuedKeys(pass.Rewritten, pass.Through, rewritePage)
+	if err != nil {
+		return err
+	}
+	if err := s.rewrite(ctx, keys); err != nil {
+		return err
+	}
+
+	pass.Rewritten = reached
+	return s.savePass(pass)
+}
+
+// fenceStep ends the first phase. Tables that have only later writes are of no concern to this pass.
+func (s *Store) fenceStep(pass scrubPass) error {
+	if err := s.Flush(); err != nil {
+		return err
+	}
+	levels, err := s.db.SSTables()
+	if err != nil {
+		return err
+	}
+
+	pass.Fence = max(newestWrite(levels), 1)
+	if err := s.savePass(pass); err != nil {
+		return err
+	}
+	return s.Flush() // or a crash would make the pass start over, with a later fence
+}
+
+// compactStep pushes the next table down. If none is left, it ends the pass.
+func (s *Store) compactStep(ctx context.Context, pass scrubPass) error {
+	more, err := s.seekTable(&pass)
+	if err != nil {
+		return err
+	}
+
+	if more {
+		if err := s.compactRange(ctx, pass.position, keyAfter(pass.position)); err != nil {
+			return err
+		}
+		// Seek at once, before new writes sink to this position.
+		more, err = s.seekTable(&pass)
+		if err != nil {
+			return err
+		}
+	}
+	if more {
+		s.scrub.pass.Store(&pass)
+		return nil
+	}
+
+	if err := s.awaitDeletions(ctx); err != nil {
+		return err
+	}
+	pass.Clean = pass.Through
+	return s.savePass(pass)
+}
+
+// savePass stores the pass. It becomes durable with the next flush, and never before the writes that precede it.
+func (s *Store) savePass(pass scrubPass) error {
+	value, err := encodeRow(&pass.scrubRow)
+	if err != nil {
+		return err
+	}
+	if err := s.db.Set(keyScrub, value, pebble.NoSync); err != nil {
+		return fmt.Errorf("cannot save the progress of the scrub: %w", err)
+	}
+	s.scrub.pass.Store(&pass)
+	return nil
+}
+
+func (s *Store) loadPass() error {
+	var pass scrubPass
+	_, err := committed{s.db}.view(keyScrub, func(v []byte) error { return decodeRow(v, &pass.scrubRow) })
+	if err != nil {
+		return fmt.Errorf("row %s: %w", keyScrub, err)
+	}
+
+	// An earlier release records no pass. It dequeues what it has wiped.
+	if oldest, _, err := s.OldestErasure(); err == nil && oldest == 0 {
+		erasure := s.ErasureIndex()
+		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}
+	}
+	s.scrub.pass.Store(&pass)
+	return nil
+}

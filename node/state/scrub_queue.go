@@ -1,0 +1,150 @@
+package state
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file has the queue of keys whose old values must leave the files: the rows of spaceScrub, in the order of Raft's entries.
+
+// queueScrub queues a key, with the time of the entry that is being applied.
+func (a *applier) queueScrub(key []byte) {
+	a.w.add(scrubKey(a.w.applied.Index, key), be64(uint64(a.batch.Time)))
+	a.w.applied.Erasure = a.w.applied.Index
+}
+
+// OldestErasure returns the Raft index of the first erasure that is still queued, or 0 if there is none. at is its time by the
+// leader's clock, or 0 if an earlier release has queued it.
+func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
+	it, err := s.queueBetween(0, s.ErasureIndex())
+	if err != nil {
+		return 0, 0, err
+	}
+	defer it.Close()
+
+	if !it.First() {
+		return 0, 0, pebbledisk.PlainError(it.Error())
+	}
+	if value := it.Value(); len(value) == 8 {
+		at = registry.Millis(binary.BigEndian.Uint64(value))
+	}
+	return scrubIndex(it.Key()), at, nil
+}
+
+// DequeueErasures forgets the erasures up to a Raft index, but none beyond ScrubStatus.Clean. The queue names the erased keys, so
+// its rows are wiped from the files too.
+func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
+	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.scrub.stepping.Release(1)
+
+	through = min(through, s.scrub.pass.Load().Clean)
+	if through == 0 {
+		return nil
+	}
+	if err := s.wipeRange(ctx, scrubKey(0, nil), scrubKey(through+1, nil)); err != nil {
+		return fmt.Errorf("cannot update the list of erased data that is waiting to be wiped from disk: %w", pebbledisk.PlainError(err))
+	}
+	return nil
+}
+
+// wipeRange durably deletes the rows from start to before end, and removes them from the files.
+func (s *Store) wipeRange(ctx context.Context, start, end []byte) error {
+	if err := s.db.DeleteRange(start, end, pebble.NoSync); err != nil {
+		return err
+	}
+	if err := s.snaps.awaitOpen(ctx); err != nil {
+		return err
+	}
+	if err := s.Flush(); err != nil {
+		return err
+	}
+	if err := s.compactRange(ctx, start, end); err != nil {
+		return err
+	}
+	return s.awaitDeletions(ctx)
+}
+
+// queueBetween returns an iterator over the rows that the entries after..through have queued, without the entry after.
+func (s *Store) queueBetween(after, through uint64) (*pebble.Iterator, error) {
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: scrubKey(after+1, nil), UpperBound: scrubKey(through+1, nil)})
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the queue of erased data to wipe: %w", err)
+	}
+	return it, nil
+}
+
+// queuedKeys returns the distinct keys of queueBetween, sorted. Once it has read limit rows, it stops at the end of an entry.
+// reached is the index up to which it has read all rows.
+func (s *Store) queuedKeys(after, through uint64, limit int) (keys [][]byte, reached uint64, err error) {
+	it, err := s.queueBetween(after, through)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer it.Close()
+
+	for it.First(); it.Valid(); it.Next() {
+		index := scrubIndex(it.Key())
+		if index > reached && len(keys) >= limit {
+			break
+		}
+		reached = index
+		keys = append(keys, bytes.Clone(it.Key()[scrubPrefix:]))
+	}
+	if !it.Valid() {
+		reached = through
+	}
+
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal), reached, it.Error()
+}
+
+// rewrite writes each key again with its current value, so that the next compaction removes the key's old versions.
+// An old version can remain in an SSTable because a snapshot was open when the table was written. A compaction skips
+// that table unless there is a newer write to merge into it.
+func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
+	for chunk := range slices.Chunk(keys, 64) {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+
+		// Load the blocks into the cache, so that ApplyBatch does not wait for the disk.
+		for _, key := range chunk {
+			if _, err := (committed{s.db}).view(key, func([]byte) error { return nil }); err != nil {
+				return err
+			}
+		}
+		if err := s.rewriteChunk(chunk); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rewriteChunk rewrites a few keys in one batch. It blocks ApplyBatch meanwhile.
+func (s *Store) rewriteChunk(keys [][]byte) error {
+	s.applying.Lock() // otherwise this could overwrite a newer value of ApplyBatch
+	defer s.applying.Unlock()
+	batch := s.db.NewBatch()
+	defer batch.Close()
+
+	for _, k := range keys {
+		found, err := committed{s.db}.view(k, func(v []byte) error { return batch.Set(k, v, nil) })
+		if err == nil && !found {
+			err = batch.Delete(k, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return batch.Commit(pebble.NoSync)
+}

@@ -1,0 +1,123 @@
+package audit
+
+// This file has the rules for the leaves that are about a subject, which are all but the seals.
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
+	opening, n := subjects.Edit(l.Subject())
+	if opening.Count == 0 {
+		n.class = classOf(l.Type())
+		n.early = len(c.at.Policies) == 0
+	}
+
+	var err error
+	switch {
+	case n.class != classOf(l.Type()):
+		err = errors.New("the log entry is invalid: its subject (a record, " +
+			"a strand or the policy) has earlier entries of a different kind")
+	case n.class == record:
+		err = c.judgeRecord(l, *opening, n)
+	case n.class == policy && l.Subject() != merkle.PolicyKey(string(c.country)):
+		err = fmt.Errorf("the log entry records a policy, but is not filed under the policy of country %s", c.country)
+	case n.class == zone && l.Subject() != merkle.ZoneKey():
+		err = errors.New("the log entry records a zone version, but its subject (map key) is not the root zone")
+	case n.class == policy:
+		c.addPolicy(l)
+		err = n.count(l)
+	case n.early && l.Seq() <= opening.Count: // level 1 could lose the count of a strand
+	default:
+		err = n.count(l)
+	}
+
+	*opening = opening.Next(l)
+	return err
+}
+
+// count checks that seq rises by one.
+func (n *SubjectState) count(l merkle.Leaf) error {
+	n.next++
+	return checkSeq(l, uint64(n.next-1))
+}
+
+func checkSeq(l merkle.Leaf, want uint64) error {
+	if l.Seq() != want {
+		return fmt.Errorf("the log entry has the sequence number %d: expected %d", l.Seq(), want)
+	}
+	return nil
+}
+
+// judgeRecord checks what leaves show of DESIGN 6.
+func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
+	t := l.Type()
+	status := o.Standing.Record()
+	standing := o.Standing.Organisation()
+
+	switch {
+	case status == merkle.Erased:
+		return errors.New("the log entry is about a record that was already erased, but no entry may follow an erasure")
+	case t == merkle.TypeMoved || t == merkle.TypeArrived || status == merkle.Moved:
+		return c.judgeMove(l, o, n)
+	case n.leaving && t != merkle.TypeRecover:
+		return errors.New("the log entry follows a transfer of the passport to another country: " +
+			"only a recovery or the entry that marks the passport as moved may follow")
+	case t == merkle.TypeTransfer && standing != 0:
+		return errors.New("the log entry transfers an organisation to another country, but only passports can move")
+	case (t == merkle.TypeCreate) != (o.Count == 0):
+		return fmt.Errorf("the log entry is out of order: it follows %d earlier entries of its record, "+
+			"but a 'create' entry must come first, and only once", o.Count)
+	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
+		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
+	case t >= merkle.TypeActive:
+		return checkSeq(l, o.Count-uint64(n.next)) // standings are counted apart from operations
+	case t == merkle.TypeErase && standing != 0:
+		return errors.New("the log entry erases an organisation, but only passports can be erased")
+	case t == merkle.TypeErase && status != merkle.Deactivated:
+		return errors.New("the log entry erases a record that was not deactivated")
+	case t == merkle.TypeErase && l.Time()-n.changed <= c.window.Milliseconds():
+		return fmt.Errorf("the log entry erases a record %s after its deactivation, but a deactivation is final only after %s",
+			time.Duration(l.Time()-n.changed)*time.Millisecond, c.window)
+	case status == merkle.Deactivated && t != merkle.TypeErase && t != merkle.TypeRecover:
+		return errors.New("the log entry follows a deactivation of its record: only a recovery or an erasure may follow")
+	}
+
+	n.changed = l.Time()
+	n.leaving = t == merkle.TypeTransfer
+	return n.count(l)
+}
+
+// judgeMove checks what leaves show of DESIGN 14. Both a closing and an arrival have the seq of their
+// transfer.
+func (c *Checker) judgeMove(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
+	arrives := l.Type() == merkle.TypeArrived
+	away := o.Count == 0 || o.Standing == merkle.Moved
+	switch {
+	case arrives && !away:
+		return errors.New("the log entry records a passport's arrival from another country, but the passport is here already")
+	case arrives && (l.Seq() < max(1, uint64(n.next)) || l.Seq() >= math.MaxUint32):
+		return fmt.Errorf("the log entry for an arriving passport has the impossible sequence number %d: "+
+			"expected that of its transfer operation in the old country", l.Seq())
+	case arrives:
+		n.next = uint32(l.Seq()) + 1
+		return nil
+	case away:
+		return errors.New("the log entry is about a record that is not in this registry: " +
+			"an entry for the record's arrival from another country must come first")
+	case !n.leaving:
+		return errors.New("the log entry marks a record as moved abroad, without a transfer operation before it")
+	case l.Time()-n.changed <= c.window.Milliseconds():
+		return fmt.Errorf("the log entry marks a passport as moved abroad too early: %s after its transfer, "+
+			"but a transfer is final only after %s",
+			time.Duration(l.Time()-n.changed)*time.Millisecond, c.window)
+	}
+
+	n.leaving = false
+	return checkSeq(l, uint64(n.next-1))
+}

@@ -1,0 +1,250 @@
+package walletdir
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Effect describes one change that an operation makes.
+type Effect struct {
+	Text string
+	Loss bool // the change removes something
+}
+
+// Effects lists all changes that an operation makes.
+type Effects []Effect
+
+func (e *Effects) add(loss bool, format string, args ...any) {
+	*e = append(*e, Effect{fmt.Sprintf(format, args...), loss})
+}
+
+// Loses reports whether any effect removes something.
+func (e Effects) Loses() bool { return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss }) }
+
+// Unnamed reports whether an effect concerns an unknown strand, which Inventory.Fetch might identify.
+func (e Effects) Unnamed() bool {
+	return slices.ContainsFunc(e, func(e Effect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
+}
+
+const (
+	unnamedChange = "a private strand added, changed or removed, whose name this device does not know"
+	unnamedLoss   = "digests removed that this device cannot tell from private strands"
+)
+
+// Texts returns the description of each effect, or "nothing changed".
+func (e Effects) Texts() (texts []string) {
+	for _, effect := range e {
+		texts = append(texts, effect.Text)
+	}
+	if texts == nil {
+		return []string{"nothing changed"}
+	}
+	return texts
+}
+
+// Did returns the effects of the operation with this sequence number.
+func (inv *Inventory) Did(seq uint64) Effects {
+	before := new(registry.Record)
+	for earlier := seq; earlier > 0; earlier-- {
+		if record := inv.History.Operation(earlier - 1).Operation.Record; record != nil {
+			before = record
+			break
+		}
+	}
+	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
+}
+
+// Public describes an operation's effects for a reader who does not own the record. It names no strand.
+func Public(history *registry.Replay, seq uint64) []string {
+	e := (&Inventory{History: history}).Did(seq)
+	for i := range e {
+		switch e[i].Text {
+		case unnamedChange:
+			e[i].Text = "strands changed"
+		case identityChanged: // the history does not say which identity was accredited at that time
+			e[i].Text = "identity changed: only the accredited identity is active"
+		}
+	}
+	return e.Texts()
+}
+
+// Would returns the effects that the next operation would have. strands are the strands that it discloses. For an
+// organisation, next.Iat must be set, because it distinguishes a stolen key from a retired one.
+func (inv *Inventory) Would(next registry.Content, strands ...registry.Disclosure) Effects {
+	inv.add(strands)
+	return inv.effects(inv.History.InForce(), next, inv.Complete())
+}
+
+// effects compares an operation with the previous record. If complete is true, unknown digests in before are known to
+// be decoys.
+func (inv *Inventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
+	l := inv.History.Lineage()
+	switch op.Act {
+	case registry.Create:
+		e.add(false, "%s created", l.Kind)
+	case registry.Deactivate:
+		e.add(true, "%s deactivated: it no longer resolves to any endpoint, and its keys and grants are no longer valid", l.Kind)
+		for _, d := range inv.among(before.Strands) {
+			e.add(true, "strand %s at %s deactivated too", d.Strand.ID, inv.Vault(d.Strand))
+		}
+	case registry.Erase:
+		e.add(true, "%s permanently erased, including its history and strands", l.Kind)
+	case registry.Transfer:
+		e.add(true, "move to country %s started: the passport cannot be changed until it arrives there", op.To)
+	case registry.Recover:
+		all := inv.History.Operations()
+		at := slices.IndexFunc(all, func(o registry.Accepted) bool { return o.Operation.Name == op.Undo })
+		e.add(true, "operation %d undone, along with all later operations", at)
+	}
+
+	if op.Record == nil {
+		return e
+	}
+	e.rotation(before.Rotation, op.Record.Rotation)
+	e.listed(before, op.Record, inv.thefts(op))
+	if l.Kind == registry.Organisation {
+		e.organisation(before, op.Record, inv.restoresIdentity(op))
+		return e
+	}
+	return append(e, inv.strandEffects(before.Strands, op, complete)...)
+}
+
+// without returns the elements of a that b lacks.
+func without[T comparable](a, b []T) []T {
+	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
+}
+
+func (e *Effects) rotation(before, after []jws.Multikey) {
+	gone := without(before, after)
+	added := without(after, before)
+	for _, key := range gone {
+		e.add(true, "rotation key %s removed", key)
+	}
+	reordered := !slices.Equal(without(before, gone), without(after, added))
+	for i, key := range after {
+		if slices.Contains(added, key) {
+			e.add(false, "rotation key %s added at position %d of %d", key, i+1, len(after))
+		} else if reordered {
+			e.add(false, "rotation key %s moved from position %d to %d", key, slices.Index(before, key)+1, i+1)
+		}
+	}
+}
+
+// listed adds the effects of changes to the listed keys of a record. stolen holds the keys that next declares stolen.
+func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey) {
+	before := previous.Keys
+	after := next.Keys
+	find := func(list []registry.Key, k registry.Key) int {
+		return slices.IndexFunc(list, func(o registry.Key) bool { return o.Key == k.Key && o.ID == k.ID })
+	}
+
+	for _, k := range before {
+		if find(after, k) >= 0 {
+			continue
+		}
+		loss := ""
+		if k.Has(registry.UseGrant) {
+			loss = ": the grants that it signed are no longer valid"
+		}
+		if previous.Kind == registry.Organisation && k.Retired == nil {
+			loss = " while in use, so it counts as stolen: " + voided(previous, 0)
+		}
+		e.add(k.Retired == nil || loss != "", "key %s (%s) removed%s", k.ID, k.Key, loss)
+	}
+
+	for _, k := range after {
+		at := find(before, k)
+		isStolen := slices.Contains(stolen, k.Key)
+		switch {
+		case at < 0 && isStolen: // listed again only to declare the theft
+		case at < 0:
+			e.add(false, "key %s (%s) added (use: %s)", k.ID, k.Key, joined(k.Use))
+		case !slices.Equal(k.Use, before[at].Use):
+			e.add(len(without(before[at].Use, k.Use)) > 0, "key %s changed (use: %s)", k.ID, joined(k.Use))
+		}
+
+		switch wasRetired := at >= 0 && before[at].Retired != nil; {
+		case isStolen && (!wasRetired || *before[at].Retired != *k.Retired):
+			e.add(true, "key %s declared stolen: %s", k.ID, voided(next, *k.Retired))
+		case k.Retired != nil && !wasRetired:
+			e.add(false, "key %s retired: it can no longer sign", k.ID)
+		case k.Retired == nil && wasRetired:
+			e.add(false, "key %s no longer retired", k.ID)
+		}
+	}
+}
+
+func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e Effects) {
+	left := without(before, op.Record.Strands)
+	came := without(op.Record.Strands, before)
+	removed := inv.among(left)
+	added := inv.among(came)
+	named := func(list []registry.Disclosure, id string) int {
+		return slices.IndexFunc(list, func(d registry.Disclosure) bool { return d.Strand.ID == id })
+	}
+
+	for _, d := range removed {
+		if named(added, d.Strand.ID) < 0 {
+			e.add(true, "strand %s at %s removed", d.Strand.ID, inv.Vault(d.Strand))
+		}
+	}
+	for _, d := range added {
+		s := d.Strand
+		switch at := named(removed, s.ID); {
+		case at < 0:
+			e.add(false, "strand %s added at %s (%s)", s.ID, inv.Vault(s), describe(s))
+		case removed[at].Strand.Provider != s.Provider:
+			e.add(true, "strand %s moved from %s to %s (%s)", s.ID, inv.Vault(removed[at].Strand), inv.Vault(s), describe(s))
+		default:
+			e.add(removed[at].Strand.Path != s.Path, "strand %s at %s changed to (%s)", s.ID, inv.Vault(s), describe(s))
+		}
+	}
+
+	// Adding or removing a known strand replaces one digest, and may also add padding. Any further change to the
+	// digests must come from unknown strands.
+	explained := len(removed) + len(added)
+	mayLose := len(left) > len(removed) && !complete
+	switch {
+	case op.Act == registry.Create, len(left)+len(came) == 0:
+	case explained == 0 || min(len(left), len(came)) > explained:
+		e.add(mayLose, unnamedChange)
+	case mayLose && len(left) > len(came):
+		e.add(true, unnamedLoss)
+	}
+	return e
+}
+
+func describe(s registry.Strand) string {
+	parts := []string{string(s.Visibility)}
+	if len(s.Class) > 0 {
+		parts = append(parts, terms(s.Class))
+	}
+	if len(s.Tags) > 0 {
+		parts = append(parts, "tags "+joined(s.Tags))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// terms formats vocabulary terms as a list of their short names.
+func terms(list []string) string {
+	return strings.NewReplacer(dpv.PersonalDataPrefix, "", dpv.PurposePrefix, "").Replace(joined(list))
+}
+
+func joined[T ~string](list []T) string {
+	texts := make([]string, len(list))
+	for i, v := range list {
+		texts[i] = string(v)
+	}
+	return strings.Join(texts, ", ")
+}
+
+func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// ErrDeclined means that the user declined a prompt.
+var ErrDeclined = errors.New("you said no, so nothing was done")

@@ -1,0 +1,142 @@
+package walletdir
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file tracks the strands of one record. It describes an operation's effects, replaces decoys with
+// strands, and prepares changes for signing on an offline machine. It needs only a history, not an opened passport.
+
+// Inventory holds the current and past strands of one record that this device knows. It needs no Owner.
+type Inventory struct {
+	History *registry.Replay
+
+	// Name returns a provider's display name. Default: its identifier.
+	Name func(provider registry.ID) string
+
+	dir     wallet.Dir
+	strands map[registry.Digest]registry.Disclosure
+	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until Fetch has succeeded
+}
+
+// NewInventory returns an Inventory with the strands from a verified history, from dir, and from the argument more. dir may be
+// empty. On error, the result is still usable, but lacks the strands from dir.
+func NewInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*Inventory, error) {
+	inv := &Inventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
+	for _, o := range history.Operations() {
+		inv.add(o.Operation.Disclosures)
+	}
+	kept, err := dir.Strands(history.Lineage().ID)
+	inv.add(kept)
+	inv.add(more)
+	return inv, err
+}
+
+func (inv *Inventory) add(strands []registry.Disclosure) {
+	for _, d := range strands {
+		inv.strands[d.Digest] = d
+	}
+}
+
+// Fetch fetches the private strands (visibility: granted) from the registry, unless it has already done so. key must be
+// a current rotation key. New strands are saved in the wallet directory if possible.
+func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signer) error {
+	if inv.stated != nil {
+		return nil
+	}
+
+	id := inv.History.Lineage().ID
+	private, err := c.Private(ctx, id, Country(inv.History), key)
+	if err != nil {
+		return err
+	}
+
+	inv.stated = map[registry.Digest]wire.Strand{}
+	for _, s := range private.Strands {
+		d, _ := registry.ParseDisclosure(s.Disclosure) // Private has checked it
+		if _, known := inv.strands[d.Digest]; !known && inv.signed(d.Digest) {
+			inv.strands[d.Digest] = d
+			_ = inv.dir.KeepStrand(id, d) // a failure is harmless, since the registry has the strand
+		}
+		inv.stated[d.Digest] = s
+	}
+	return nil
+}
+
+// signed reports whether any operation has listed a digest.
+func (inv *Inventory) signed(digest registry.Digest) bool {
+	return slices.ContainsFunc(Records(inv.History.Operations()),
+		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })
+}
+
+// Fetched reports whether Fetch has succeeded.
+func (inv *Inventory) Fetched() bool { return inv.stated != nil }
+
+// Complete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
+func (inv *Inventory) Complete() bool {
+	return inv.stated != nil && !slices.ContainsFunc(inv.InForce(), func(d registry.Disclosure) bool {
+		_, stated := inv.stated[d.Digest]
+		return !stated
+	})
+}
+
+// All returns every known strand, sorted by name.
+func (inv *Inventory) All() []registry.Disclosure {
+	return slices.SortedFunc(maps.Values(inv.strands), func(a, b registry.Disclosure) int {
+		return cmp.Or(strings.Compare(a.Strand.ID, b.Strand.ID), cmp.Compare(a.Digest, b.Digest))
+	})
+}
+
+// InForce returns the known strands of the current record, sorted by name.
+func (inv *Inventory) InForce() []registry.Disclosure {
+	return inv.among(inv.History.InForce().Strands)
+}
+
+func (inv *Inventory) among(digests []registry.Digest) []registry.Disclosure {
+	return slices.DeleteFunc(inv.All(), func(d registry.Disclosure) bool { return !slices.Contains(digests, d.Digest) })
+}
+
+// Stated returns a strand's entry in the registry's response to Fetch.
+func (inv *Inventory) Stated(digest registry.Digest) (s wire.Strand, ok bool) {
+	s, ok = inv.stated[digest]
+	return s, ok
+}
+
+// Vault returns the display name of a strand's provider.
+func (inv *Inventory) Vault(s registry.Strand) string {
+	if inv.Name == nil {
+		return string(s.Provider)
+	}
+	return inv.Name(s.Provider)
+}
+
+// Country returns the country in which a record lives.
+func Country(history *registry.Replay) registry.Country {
+	country := history.Lineage().ID.Country()
+	for _, m := range history.Lineage().Moves {
+		if m.Arrived != 0 {
+			country = m.To
+		}
+	}
+	return country
+}
+
+// Records returns the records that operations carry, oldest first.
+func Records(operations []registry.Accepted) (records []*registry.Record) {
+	for _, o := range operations {
+		if o.Operation.Record != nil {
+			records = append(records, o.Operation.Record)
+		}
+	}
+	return records
+}

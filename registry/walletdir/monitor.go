@@ -1,0 +1,181 @@
+package walletdir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// This file decides which notices a holder gets after a periodic check of the record, and when to send reminders.
+
+// The events of a Notice.
+const (
+	EventChanged   = "changed"   // the record was changed without this wallet
+	EventUnchecked = "unchecked" // the check fails, so a theft would go unnoticed
+	EventTest      = "test"
+)
+
+// Notice is a message to the holder about a check of the record.
+type Notice struct {
+	Event     string
+	Subject   string
+	Lines     []string
+	UndoUntil time.Time // the earliest deadline for undoing a change; zero if nothing can be undone
+
+	about []string // identifies the notice for deduplication: operation IDs, or the kind of a failure
+}
+
+// NoticeOfNews describes the changes that were made without this wallet, and how long they can be undone. inv is nil
+// after an erasure. advice returns the closing lines, which tell the holder what to do about these operations.
+func NoticeOfNews(id registry.ID, news wallet.News, inv *Inventory, now time.Time,
+	advice func(ops []string) []string) Notice {
+	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
+	if news.Erasure {
+		n.Subject = "Your data passport was erased"
+		n.about = []string{"erasure"}
+		n.Lines = []string{string(id) + " was erased. That cannot be undone."}
+		return n
+	}
+
+	if inv.History.Lineage().Kind == registry.Organisation {
+		n.Subject = "The record of your organisation was changed"
+	}
+	n.Lines = []string{string(id) + " has changes that you have not confirmed here."}
+	for _, o := range news.Operations {
+		lines, until := Explain(inv, o, now)
+		n.about = append(n.about, string(o.Operation.Name))
+		n.Lines = append(n.Lines, "", stamp(o.Time.Time())+", signed by "+string(o.Operation.Signer)+":")
+		n.Lines = append(n.Lines, lines...)
+		if n.UndoUntil.IsZero() && !until.IsZero() {
+			n.UndoUntil = until
+			n.Subject += ": " + inWordsLeft(until.Sub(now)) + " left to undo it"
+		}
+	}
+
+	n.Lines = append(n.Lines, "")
+	n.Lines = append(n.Lines, advice(n.about)...)
+	return n
+}
+
+// inWordsLeft formats a remaining time. It rounds down, so that it never overstates the time left.
+func inWordsLeft(d time.Duration) string {
+	switch {
+	case d >= 2*time.Hour:
+		return fmt.Sprintf("%d hours", d/time.Hour)
+	case d >= 2*time.Minute:
+		return fmt.Sprintf("%d minutes", d/time.Minute)
+	}
+	return fmt.Sprintf("%d seconds", d/time.Second)
+}
+
+// remindAfter is the interval at which a notice is repeated. It is less than a day, so that a daily timer sends a
+// reminder every day.
+const remindAfter = 20 * time.Hour
+
+// Monitor decides when to notify a holder about the checks of a record. It stores its state in the wallet directory.
+type Monitor struct {
+	Dir    wallet.Dir
+	Record registry.ID
+	Now    time.Time
+	Grace  time.Duration // how long checks may fail with temporary errors before the holder is notified
+	Tell   func(Notice) error
+}
+
+// checkState is the content of a Monitor's state file.
+type checkState struct {
+	V            int       `json:"v"`
+	FailingSince time.Time `json:"failingSince,omitzero"`
+	Told         []string  `json:"told,omitempty"`
+	ToldAt       time.Time `json:"toldAt,omitzero"`
+}
+
+// Passed records a check that found no changes.
+func (m Monitor) Passed() error {
+	return m.update(func(s *checkState, _ bool) error { *s = checkState{}; return nil })
+}
+
+// Changed sends a notice of changes, unless the same changes were reported recently.
+func (m Monitor) Changed(n Notice) error {
+	return m.update(func(s *checkState, _ bool) error {
+		s.FailingSince = time.Time{}
+		return m.tell(s, n)
+	})
+}
+
+// Failed sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until
+// checks have failed for Grace.
+func (m Monitor) Failed(cause error) error {
+	return m.update(func(s *checkState, remembers bool) error {
+		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
+			s.FailingSince = m.Now
+		}
+
+		kind := registry.KindOf(cause)
+		if slices.Contains([]registry.Kind{registry.Stale, registry.Quota, registry.Internal}, kind) {
+			kind = registry.Unavailable
+		}
+		if kind == registry.Unavailable && remembers && m.Now.Sub(s.FailingSince) < m.Grace {
+			return nil
+		}
+
+		return m.tell(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
+			about: []string{string(kind)},
+			Lines: []string{fmt.Sprintf("The check of %s fails since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
+				"As long as it does, you are not told of a theft. Look at your passport in your wallet."}})
+	})
+}
+
+// tell sends a notice, unless it was sent recently. It records the notice only if Tell succeeds, so that the next check
+// retries.
+func (m Monitor) tell(s *checkState, n Notice) error {
+	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
+	if age := m.Now.Sub(s.ToldAt); !untold && age >= 0 && age < remindAfter {
+		return nil
+	}
+	if err := m.Tell(n); err != nil {
+		return err
+	}
+	s.Told = n.about
+	s.ToldAt = m.Now
+	return nil
+}
+
+// update loads the state, calls change, and saves the state. A file error must not suppress notices, so change is then
+// called with an empty state and with remembers set to false.
+func (m Monitor) update(change func(s *checkState, remembers bool) error) error {
+	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
+	s := checkState{V: Version}
+	err := Read(path, &s)
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		err = Write(path, s)
+	}
+	if err != nil {
+		return errors.Join(change(new(checkState), false), err)
+	}
+	err = change(&s, true)
+	s.V = Version
+	writeErr := Write(path, s)
+	return cmp.Or(err, writeErr)
+}
+
+// Explain describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if
+// it cannot be undone.
+func Explain(inv *Inventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
+	for _, text := range inv.Did(o.Operation.Seq).Texts() {
+		lines = append(lines, "  "+text)
+	}
+	window := inv.History.Window()
+	able := inv.History.Lineage().Undoable(registry.MillisOf(now), window)
+	if !slices.ContainsFunc(able, func(s registry.Standing) bool { return s.Op == o.Operation.Name }) {
+		const final = "  This cannot be undone: the time is over, or the strongest key has signed it or a later change."
+		return append(lines, final), until
+	}
+	until = o.Time.Add(window).Time()
+	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", inWordsLeft(until.Sub(now)), stamp(until))), until
+}

@@ -1,0 +1,80 @@
+package walletdir
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Owner identifies the passport and the device keys of a wallet directory.
+type Owner struct {
+	V        int         `json:"v"`
+	Passport registry.ID `json:"passport,omitzero"`
+	Registry string      `json:"registry,omitzero"` // comma-separated base URLs
+	Keys     KeyNames    `json:"keys,omitzero"`     // empty until Init or Recover has finished
+
+	Unfinished string   `json:"unfinished,omitzero"` // "init" or "recover"
+	NewKeys    KeyNames `json:"newKeys,omitzero"`    // the keys that the unfinished step has created
+
+	NewSheet jws.Multikey `json:"newSheet,omitzero"` // the key of an unfinished replacement of a lost sheet
+}
+
+// KeyNames has the names of one device's keys in the wallet directory.
+type KeyNames struct {
+	Rotation string `json:"rotation"`
+	Grant    string `json:"grant"`
+	Auth     string `json:"auth"`
+}
+
+const ownerFile = "owner.json"
+
+// ReadOwner returns the owner of a wallet directory, or the zero Owner if it has none.
+func ReadOwner(dir wallet.Dir) (o Owner, err error) {
+	if dir == "" {
+		return o, nil
+	}
+
+	path := Path(dir, ownerFile)
+	err = Read(path, &o)
+	if errors.Is(err, fs.ErrNotExist) {
+		return o, nil
+	}
+	if err != nil {
+		return o, err
+	}
+
+	_, wrong := registry.ParseID(string(o.Passport))
+	if wrong != nil && (o.Passport != "" || o.Ready()) {
+		return o, Damaged(path, wrong)
+	}
+	return o, nil
+}
+
+// Ready reports whether the wallet has a passport, and keys that were listed in it.
+func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
+
+// CheckReady returns an error of kind Invalid if the wallet directory has no passport to open.
+func (o Owner) CheckReady(dir wallet.Dir) error {
+	switch {
+	case o.Ready():
+		return nil
+	case o.Unfinished != "":
+		return o.Interrupted(dir)
+	}
+	return errtag.NoPassport.Of(registry.Errorf(registry.Invalid, "the wallet directory %s has no passport", dir))
+}
+
+// Interrupted returns the error for a wallet directory whose set-up is unfinished.
+func (o Owner) Interrupted(dir wallet.Dir) error {
+	return errtag.Unfinished.Of(registry.Errorf(registry.Invalid, "the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
+}
+
+// Write stores o in a wallet directory.
+func (o Owner) Write(dir wallet.Dir) error {
+	o.V = Version
+	return Write(Path(dir, ownerFile), o)
+}

@@ -1,0 +1,46 @@
+package walletdir
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// RevivedSheet returns an error if a passport's first key had been removed by changes that a restore of the registry has
+// lost. It knows those changes from the proofs in dir. history may be nil.
+func RevivedSheet(history *registry.Replay, dir wallet.Dir) error {
+	if LostFirstKey(history, dir) == "" {
+		return nil
+	}
+	return errtag.SheetRevived.Of(registry.Errorf(registry.Conflict,
+		"the passport's first key, %s, had been replaced, and a restore of the registry has made it valid again",
+		history.InForce().Rotation[0]))
+}
+
+// LostFirstKey returns the key that had replaced a revived first key, or "" if RevivedSheet finds none.
+func LostFirstKey(history *registry.Replay, dir wallet.Dir) jws.Multikey {
+	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
+		return ""
+	}
+
+	present := history.Operations()
+	lost := dir.LostOperations(history.Lineage().ID, present)
+	lost = slices.DeleteFunc(lost, func(o registry.Accepted) bool { return o.Operation.Record == nil })
+	if len(lost) == 0 {
+		return ""
+	}
+	last := slices.MaxFunc(lost, func(a, b registry.Accepted) int { return cmp.Compare(a.Time, b.Time) })
+
+	first := history.InForce().Rotation[0]
+	wasFirst := slices.ContainsFunc(present, func(o registry.Accepted) bool {
+		return o.Time <= last.Time && o.Operation.Record != nil && o.Operation.Record.Rank(first) == 0
+	})
+	if !wasFirst || last.Operation.Record.Entitled(first) {
+		return ""
+	}
+	return last.Operation.Record.Rotation[0]
+}

@@ -1,0 +1,156 @@
+package walletdir
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// MaxUnsigned is the maximum size of a prepared change's file, in bytes.
+const MaxUnsigned = 2 * proof.MaxPagesBytes
+
+// unsignedFile is a change prepared for signing on an offline machine. It includes all the data needed to validate the
+// change there.
+type unsignedFile struct {
+	V int `json:"v"`
+
+	// Draft is the operation, signed with a throwaway key so that no registry accepts it.
+	Draft string `json:"draft"`
+
+	Policy  registry.Policy        `json:"policy"`
+	History []wire.HistoryEntry    `json:"history"`
+	Strands []string               `json:"strands"` // disclosures
+	Names   map[registry.ID]string `json:"names"`   // provider names; unverified
+}
+
+// WriteUnsigned writes a draft to a new file, together with the record's history and the strands in inv.
+func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inventory, draft wallet.Letter) error {
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return err
+	}
+
+	f := unsignedFile{V: Version, Draft: draft.Object, Policy: about.Policy, Names: map[registry.ID]string{}}
+	if _, f.History, err = c.Replay(ctx, draft.ID); err != nil {
+		return err
+	}
+	for _, d := range inv.All() {
+		f.Strands = append(f.Strands, d.Text)
+		f.Names[d.Strand.Provider] = inv.Vault(d.Strand)
+	}
+
+	text, err := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "))
+	if err != nil {
+		return err
+	}
+	return durable.Create(path, append(text, '\n'), 0o600)
+}
+
+// Unsigned is a prepared change whose history is verified.
+type Unsigned struct {
+	Draft     *wallet.Draft
+	Inventory *Inventory
+	Policy    registry.Policy
+}
+
+// ParseUnsigned parses a file that WriteUnsigned wrote. name is the file's name, for error messages.
+func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
+	if err := formatversion.CheckJSON(name, text, Version); err != nil {
+		return u, err
+	}
+	var f unsignedFile
+	if err := json.Unmarshal(text, &f); err != nil || f.V != Version || f.Draft == "" {
+		return u, errtag.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
+			name))
+	}
+
+	op, err := registry.ParseOperation([]byte(f.Draft))
+	if err != nil {
+		return u, Damaged(name, err)
+	}
+	history, err := client.ReplayEntries(op.ID, f.Policy, f.History)
+	if err != nil {
+		return u, fmt.Errorf("%s: %w", name, err)
+	}
+	if history.InForce() == nil {
+		return u, registry.Errorf(registry.Gone, "%s was erased", op.ID)
+	}
+
+	strands := op.Disclosures
+	for _, text := range f.Strands {
+		d, err := registry.ParseDisclosure(text)
+		if err != nil {
+			return u, Damaged(name, err)
+		}
+		strands = append(strands, d)
+	}
+
+	u = Unsigned{Draft: &wallet.Draft{Content: op.Content, Disclosures: op.Disclosures}, Policy: f.Policy}
+	u.Inventory, err = NewInventory(history, "", strands...)
+	u.Inventory.Name = func(id registry.ID) string {
+		if f.Names[id] == "" || f.Names[id] == string(id) {
+			return string(id)
+		}
+		return fmt.Sprintf("%.200q (%s)", f.Names[id], id)
+	}
+	return u, err
+}
+
+// Sign signs the change, dated at the time when it will be sent. It fails if the change would be invalid at that time.
+func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
+	history := u.Inventory.History
+	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
+		return nil, registry.Errorf(registry.Invalid,
+			"this machine's clock says %s, which is before the record's last change at %s: set the clock to the correct time",
+			stamp(at), stamp(last))
+	}
+	op, err := u.draftAt(at).Sign(key, at)
+	if err != nil {
+		return nil, err
+	}
+	return op, history.Check(op, max(registry.MillisOf(at), history.Lineage().Updated))
+}
+
+// draftAt returns the draft with its key retirement times set to the signing time. If they kept the earlier time at
+// which the change was prepared, they would declare the keys stolen.
+func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
+	if !Retires(u.Draft.Content) {
+		return u.Draft
+	}
+
+	d := *u.Draft
+	d.Record = d.Record.Clone()
+	for i, k := range d.Record.Keys {
+		if retiredAt(k, d.Iat) && !hasRetirement(u.Inventory.History.InForce(), k) {
+			d.Record.Keys[i].Retired = new(at.Unix())
+		}
+	}
+	return &d
+}
+
+// Retires reports whether an organisation's operation retires a key as of the operation's own time. A registry rejects
+// such an operation before that time.
+func Retires(op registry.Content) bool {
+	if op.Record == nil || op.Record.Kind != registry.Organisation {
+		return false
+	}
+	return slices.ContainsFunc(op.Record.Keys, func(k registry.Key) bool { return retiredAt(k, op.Iat) })
+}
+
+func retiredAt(k registry.Key, t int64) bool { return k.Retired != nil && *k.Retired == t }
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -1,0 +1,72 @@
+// Package walletdir reads and writes the JSON files that the holder keeps in a wallet directory. Each has a version.
+package walletdir
+
+import (
+	"path/filepath"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Version is the value of the field "v" in each file that this package writes.
+const Version = 1
+
+// Read decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
+func Read(path string, into any) error {
+	text, err := hostfs.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if err := formatversion.CheckJSON(path, text, Version); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return Damaged(path, err)
+	}
+	return nil
+}
+
+// Stream is like Read, but does not hold the whole file in memory. version must point to the "v" field of into.
+func Stream(path string, into any, version *int) error {
+	f, err := hostfs.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	err = json.UnmarshalRead(f, into)
+	if err == nil && *version == Version {
+		return nil
+	}
+	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
+		return cause
+	}
+	return Damaged(path, err)
+}
+
+// Damaged returns the error for a file that cannot be understood. Its kind is Invalid.
+func Damaged(path string, cause error) error {
+	return registry.Errorf(registry.Invalid, "%s is damaged: %v: restore it from a backup, or move it away", path, cause)
+}
+
+// Write replaces a file atomically, and makes its directory if that is missing.
+func Write(path string, content any) error {
+	text, err := json.Marshal(content, jsontext.WithIndent("  "))
+	if err != nil {
+		return err
+	}
+	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return durable.Replace(path, append(text, '\n'), 0o600)
+}
+
+// Path returns the path of a file in a wallet directory.
+func Path(dir wallet.Dir, names ...string) string {
+	return filepath.Join(string(dir), filepath.Join(names...))
+}

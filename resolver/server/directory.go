@@ -1,0 +1,161 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/node/explorer"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file lists the countries that a resolver serves, and their providers (which run vaults) and attestors (which confirm
+// identities), for the explorer and the web wallet.
+//
+// A resolver learns the countries from the root zone, the signed list of all registries. Without a root zone, it is "pinned":
+// it has the keys and nodes from a local trust file.
+
+// API returns the HTTP server, to which a program may add routes of its own.
+func (s *Server) API() *api.Server { return s.api }
+
+// Country is a country that the resolver answers for.
+type Country struct {
+	Code     registry.Country
+	Operator string   // empty without a root zone
+	Nodes    []string // base URLs
+
+	transport http.RoundTripper // nil without a root zone
+}
+
+// Countries returns the countries that the resolver can answer for now, sorted by code. A pinned resolver has the countries of
+// Config.Trust. Any other has those of the root zone, and so has none until the first zone has arrived.
+func (s *Server) Countries(ctx context.Context) (all []Country) {
+	trust := s.config.Pinned
+	operators := map[registry.Country]string{}
+	if s.zone == nil {
+		for _, log := range s.config.CurrentTrust().Logs() {
+			operators[log.Country] = ""
+		}
+	} else {
+		trust = s.zone
+		if zone := s.zone.Zone(); zone != nil {
+			for _, c := range zone.Countries.Countries {
+				operators[c.Code] = c.Operator
+			}
+		}
+	}
+
+	for code, operator := range operators {
+		if r, err := trust.Registry(ctx, code); err == nil {
+			all = append(all, Country{Code: code, Operator: operator, Nodes: r.Nodes, transport: r.Transport})
+		}
+	}
+	slices.SortFunc(all, func(a, b Country) int { return cmp.Compare(a.Code, b.Code) })
+	return all
+}
+
+func (s *Server) countryCodes(ctx context.Context) (codes []registry.Country) {
+	for _, c := range s.Countries(ctx) {
+		codes = append(codes, c.Code)
+	}
+	return codes
+}
+
+// serveExplorer adds the routes of the explorer, a web page for looking records up.
+func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
+	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
+		Clients:   &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
+		Zone:      func() *federation.Zone { return nil },
+		Countries: func() []registry.Country { return s.countryCodes(context.Background()) }}
+	if s.zone != nil {
+		c.Zone = s.zone.Zone
+	}
+	explorer.New(c).Mount(s.api)
+}
+
+const (
+	maxProviders = 1000 // of one country
+	proofsAtOnce = 8
+)
+
+// Providers returns the active providers of a country. Each record is verified, but the list is not: a node can omit a
+// provider, though it cannot add one. An error means that the list is incomplete, as it is beyond 1,000 providers. The result
+// then still has the providers that were verified.
+//
+// The registry examines all its organisations for this list, 10,000 a second at its default rate limit.
+func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, error) {
+	return s.active(ctx, c, registry.RoleProvider)
+}
+
+// Attestors is like Providers, for attestors.
+func (s *Server) Attestors(ctx context.Context, c Country) ([]*resolver.Result, error) {
+	return s.active(ctx, c, registry.RoleAttestor)
+}
+
+func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
+	listed, listErr := s.listActive(ctx, c, role, maxProviders)
+
+	found := make([]*resolver.Result, len(listed))
+	var work errgroup.Group
+	work.SetLimit(proofsAtOnce)
+	for i, claimed := range listed {
+		work.Go(func() (err error) {
+			found[i], err = s.verifyListed(ctx, claimed, role)
+			return err
+		})
+	}
+	err := cmp.Or(work.Wait(), listErr)
+
+	return slices.DeleteFunc(found, func(r *resolver.Result) bool { return r == nil }), err
+}
+
+// verifyListed verifies an organisation that a node has listed. The result is nil if it is not active in this role.
+func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry, role registry.Role) (*resolver.Result, error) {
+	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
+	party := resolver.Party(r, err)
+	if !isActive(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
+		r, err = s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true, Fresh: true})
+		party = resolver.Party(r, err)
+	}
+
+	if party.Unproved != nil { // the record could not be verified
+		return nil, party.Unproved
+	}
+	if !isActive(party, role) {
+		return nil, nil
+	}
+	return r, nil
+}
+
+func isActive(p grant.Party, role registry.Role) bool {
+	switch role {
+	case registry.RoleProvider:
+		return p.ActiveProvider()
+	case registry.RoleAttestor:
+		return p.ActiveAttestor()
+	}
+	return false
+}
+
+// listActive returns the unverified list of a country's active organisations in one role: see client.Directory.Active.
+func (s *Server) listActive(ctx context.Context, c Country, role registry.Role, limit int) ([]client.DirectoryEntry, error) {
+	r := client.Directory{
+		Country:     c.Code,
+		Nodes:       c.Nodes,
+		Transport:   c.transport,
+		PageTimeout: 5 * s.config.NodeTimeout, // NodeTimeout is meant for a single record
+	}
+	if r.Transport == nil { // only a country from the root zone comes with a transport
+		r.Transport = s.transport
+	}
+	return r.Active(ctx, role, limit)
+}

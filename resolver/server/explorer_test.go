@@ -1,0 +1,109 @@
+package server
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+func expectPage(t *testing.T, page string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		part, absent := strings.CutPrefix(part, "!")
+		if strings.Contains(page, part) == absent {
+			t.Errorf("has %q: got %t, want %t, in\n%s", part, absent, !absent, page)
+		}
+	}
+}
+
+func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
+	home, abroad := rogue.New(), rogue.NewIn("xa")
+	passport := home.AddCustomer(abroad)
+	homeNode, abroadNode := rogue.NewNode(), rogue.NewNode()
+	defer homeNode.Close()
+	defer abroadNode.Close()
+	homeNode.Show(home.Seal())
+	abroadNode.Show(abroad.Seal())
+
+	var skew atomic.Int64
+	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.Key(), homeNode.URL, abroad.Key(), abroadNode.URL)
+	config := Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}
+	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
+	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
+	defer s.Close()
+	expectPage(t, explore(s, "record?id="+string(passport)), "https://vault.example/", "!can't reach")
+
+	abroadNode.Show(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }))
+	skew.Store(int64(2 * resolver.DefaultRefresh))
+	expectPage(t, explore(s, "record?id="+string(passport)),
+		"We can't reach the registry of XA", "It is recent.", "Operation 0", "!can't get a current proof")
+}
+
+// A page has five seconds, so a search at a slow registry cannot send its requests one after another.
+func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
+	const requests = 4 // for a domain and for a name, among the accredited organisations and among all
+	var arrived atomic.Int32
+	allArrived := make(chan struct{})
+
+	r := rogue.New()
+	sealed := r.Seal()
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Show(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if request.URL.Path != wire.PathOrganisations {
+			sealed.ServeHTTP(w, request)
+			return
+		}
+		if arrived.Add(1) == requests {
+			close(allArrived)
+		}
+		select {
+		case <-allArrived:
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, `{"organisations":[]}`)
+		case <-request.Context().Done():
+		}
+	}))
+
+	expectPage(t, explore(resolverOf(t, r, node.URL), "record?id=shop.example"), "No results")
+}
+
+func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
+	r := rogue.New()
+	for range 25 {
+		r.Update()
+	}
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Show(r.Seal())
+
+	var skew atomic.Int64
+	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.Key(), node.URL)
+	config := Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}
+	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
+	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
+	defer s.Close()
+	route := "record?id=" + string(r.Alice)
+	expectPage(t, explore(s, route), "Operation 25:", "Operation 6:", "!Operation 5:")
+
+	requests := node.Requests.Load()
+	expectPage(t, explore(s, route+"&before=6"), "Operation 5:", "strands changed", "Operation 0:", "!Operation 6:")
+	if got := node.Requests.Load() - requests; got != 0 {
+		t.Errorf("the second page caused %d requests, want none", got)
+	}
+
+	r.Deactivate()
+	r.Erase()
+	node.Show(r.Seal())
+	skew.Store(int64(2 * resolver.DefaultRefresh))
+	expectPage(t, explore(s, route), "erased", "!Operation ")
+}

@@ -1,0 +1,75 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/cause"
+)
+
+// This file reports to /readyz whether the resolver's store can be read. A load balancer sends no lookups to a resolver that is
+// not ready, so no lookup would ever show that a fault has ended. Each readiness check therefore retries the failed read.
+
+// damageAdvice tells the operator what to do about a corrupt records/, the directory of the Pebble database. The resolver does
+// not delete the database by itself, because it is more than a cache. It also has the number of log entries that the resolver
+// has seen of each record. A registry that later shows fewer entries has rolled the record back.
+const damageAdvice = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
+	"a log that is rolled back, but forgets what it has proved of each record"
+
+// filesCheckedFor is how long the result of checkFiles is cached. Without that, anyone could cause disk reads through /readyz,
+// which has no rate limit.
+const filesCheckedFor = time.Second
+
+// faults holds the known faults of a store. It is safe for concurrent use.
+type faults struct {
+	damage atomic.Pointer[error]  // corruption in one of Pebble's files; it stays until a restart
+	unread atomic.Pointer[[]byte] // the key of the last row that could not be read
+
+	mu      sync.Mutex // held while the files are read, so that only one caller reads them
+	checked time.Time  // when checkFiles last read the files
+	files   error      // the result of that read
+}
+
+// noteDamage is pebble.EventListener.DataCorruption.
+func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
+	f.damage.Store(new(cause.Errorf("%s %s: stop the resolver; %s", filepath.Base(i.Path), cause.PhraseDamaged, damageAdvice)))
+}
+
+// checkReadable returns why look-ups fail to read the store, or nil.
+func (s *store) checkReadable() error {
+	if damage := s.faults.damage.Load(); damage != nil {
+		return *damage
+	}
+
+	if key := s.faults.unread.Load(); key != nil {
+		_, closer, err := s.db.Get(*key)
+		if err == nil {
+			err = closer.Close()
+		}
+		if err != nil && !errors.Is(err, pebble.ErrNotFound) {
+			return fmt.Errorf("the cache directory records/ cannot be read: %w", err)
+		}
+		s.faults.unread.CompareAndSwap(key, nil)
+	}
+
+	return s.checkFiles()
+}
+
+// checkFiles checks that the part of the store outside Pebble can be read: the last checkpoint of each registry's transparency
+// log, and the evidence against registries that have misbehaved.
+func (s *store) checkFiles() error {
+	f := &s.faults
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if now := s.now(); now.Sub(f.checked).Abs() >= filesCheckedFor {
+		f.checked = now
+		f.files = s.Dir.Check()
+	}
+	return f.files
+}

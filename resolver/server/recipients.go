@@ -1,0 +1,33 @@
+package server
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/resolver"
+)
+
+const maxRecipients = 10_000 // of one country
+
+// Recipients returns the first 10,000 active recipients of a country: the companies that are accredited to receive people's
+// data. If there are more, it logs a warning. The list is not verified: call Prove for each identifier.
+func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
+	listed, err := s.listActive(ctx, c, registry.RoleRecipient, maxRecipients)
+	if errors.Is(err, client.ErrTooManyOrganisations) {
+		s.log.Warn("the list of a country's companies is incomplete", "country", c.Code, "error", err)
+	} else if err != nil {
+		return nil, err
+	}
+
+	for _, entry := range listed {
+		ids = append(ids, entry.ID)
+	}
+	return ids, nil
+}
+
+// Prove fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
+func (s *Server) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	return s.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true})
+}

@@ -1,0 +1,283 @@
+// Package server is the server that dcann resolver runs (DESIGN 14). It fetches records from the registries of all countries,
+// and verifies each against its registry's transparency log. It learns the registries' nodes and keys from the root zone, the
+// signed list of all countries.
+//
+// The package wires together a follower of the root zone, a resolver.Resolver with a cache on disk, and the HTTP server of
+// package api. All verification is in package resolver.
+//
+// Its data directory has:
+//
+//	zone/      the root zone
+//	records/   cached answers, and how many log entries were seen of each record; fewer entries later reveal a rollback
+//	logs/      the largest checkpoint (signed tree head) seen of each transparency log
+//	evidence/  a file for each "lie": a proof that a transparency log has misbehaved
+package server
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/telemetry"
+	"github.com/dcann/dcann/resolver/trustfile"
+)
+
+// Config has the settings of a Server. A zero duration or number means its default.
+type Config struct {
+	Data        string            // the directory; the caller has locked it
+	Zone        federation.Config // Dir is ignored; Now is also the resolver's clock
+	ZoneRefresh time.Duration
+	Trust       *proof.Trust // for the countries that it lists, overrides which signers the root zone requires; can be nil
+
+	// CurrentTrust replaces Trust if that can change. It must return the same pointer until it does. It may be nil.
+	CurrentTrust func() *proof.Trust
+
+	// Warnings returns further warnings for /readyz, which strangers can read. It may be nil.
+	Warnings func() []string
+
+	// Pinned replaces the root zone by the keys and nodes of a local trust file: see resolver.Pinned. The field Trust then
+	// overrides no signers, and only the fields Now, TLS and CurrentTLS of Zone are used.
+	Pinned resolver.Trust
+
+	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
+	MinFree uint64
+
+	// These are as in resolver.Options. NodeTimeout is its Silence. Default: DefaultNodeTimeout. MaxStale is a day by default, but
+	// then five minutes for key sets and bare DID documents.
+	Refresh, MaxStale, NodeTimeout time.Duration
+	Follow                         []registry.Country
+
+	HTTP            api.Config    // without Metrics
+	Role            string        // see api.ResolverConfig
+	Deadline        time.Duration // see api.ResolverConfig
+	MissesPerSecond int           // see api.ResolverConfig
+}
+
+// DefaultMinFree leaves room for a flush and a compaction.
+const DefaultMinFree = 256 << 20
+
+// DefaultNodeTimeout is how long a node may be silent by default. It leaves time for a second node within api.DefaultDeadline.
+const DefaultNodeTimeout = 2 * time.Second
+
+// Server is a validating resolver. Call Open, then Run while it serves requests, then Close.
+type Server struct {
+	http.Handler
+	config   Config
+	log      *slog.Logger
+	zone     *federation.Follower // nil with Config.Pinned
+	store    *store
+	resolver *resolver.Resolver
+	api      *api.Server
+
+	transport http.RoundTripper // only for pinned nodes: a root zone has its own
+
+	fetchLog *telemetry.FetchLog
+	fetches  *prometheus.CounterVec
+	mu       sync.Mutex
+	failing  map[registry.Country]string // the countries whose last fetch has failed, and how
+}
+
+// Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
+// copy of the zone.
+func Open(c Config, log *slog.Logger) (s *Server, err error) {
+	c.Zone.Dir = federation.Dir(filepath.Join(c.Data, "zone"))
+	c.HTTP.Metrics = prometheus.NewRegistry()
+	maxUnmarkedAge := c.MaxStale // 0 selects the shorter default of package api
+	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
+	c.NodeTimeout = cmp.Or(c.NodeTimeout, DefaultNodeTimeout)
+	if c.Zone.Now == nil {
+		c.Zone.Now = time.Now
+	}
+	if c.Zone.CurrentTLS == nil {
+		c.Zone.CurrentTLS = func() *tls.Config { return c.Zone.TLS }
+	}
+	if c.CurrentTrust == nil {
+		signers := cmp.Or(c.Trust, new(proof.Trust))
+		c.CurrentTrust = func() *proof.Trust { return signers }
+	}
+
+	s = &Server{config: c, log: log, failing: map[registry.Country]string{}}
+	trust, err := s.openTrust()
+	if err != nil {
+		return nil, err
+	}
+	if s.store, err = openStore(c.Data, cmp.Or(c.MinFree, DefaultMinFree), c.Zone.Now, log); err != nil {
+		return nil, err
+	}
+
+	s.fetchLog = telemetry.NewFetchLog(log, s.store.Dir)
+	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
+		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
+		[]string{"country", "result"})
+
+	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
+	options := resolver.Options{
+		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Follow: c.Follow,
+		Silence: c.NodeTimeout, Timeout: max(resolver.GenerousTimeout, 3*c.NodeTimeout),
+		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
+	}
+	s.resolver = resolver.New(trust, options)
+
+	c.HTTP.Metrics.MustRegister(s.fetches, telemetry.FollowMetrics(s.resolver.FollowLag), telemetry.NewTransportMetrics(s.resolver.Stats),
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
+			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
+
+	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
+		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge, Role: c.Role,
+		Countries: s.countryCodes}, log)
+	if err != nil {
+		s.resolver.Close()
+		return nil, errors.Join(err, s.store.db.Close())
+	}
+	s.serveExplorer(trust, s.transport)
+	s.Handler = s.api.Handler()
+	return s, nil
+}
+
+// openTrust returns the source of trusted keys and nodes: the pinned trust file, or else the root zone.
+func (s *Server) openTrust() (_ resolver.Trust, err error) {
+	if s.config.Pinned != nil {
+		return s.config.Pinned, nil
+	}
+
+	if s.zone, err = federation.NewFollower(s.config.Zone); err != nil {
+		return nil, fmt.Errorf("zone-root: %w", err)
+	}
+	if err := s.zone.Load(); err != nil {
+		return nil, err
+	}
+	s.config.HTTP.Metrics.MustRegister(zonewatch.Metrics(s.zone))
+	return trustfile.Demanding(s.zone, s.config.CurrentTrust), nil
+}
+
+// Metrics returns the registry behind /metrics, so that the caller can add its own.
+func (s *Server) Metrics() prometheus.Registerer { return s.config.HTTP.Metrics }
+
+// Ready returns what /readyz says: a warning or "", and why the resolver is not ready.
+func (s *Server) Ready() (warning string, _ error) {
+	warnings, err := s.health()
+	return strings.Join(warnings, "; "), err
+}
+
+// Run follows the root zone, syncs the cache every second, and deletes expired answers every hour, until ctx is done.
+func (s *Server) Run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	if s.zone != nil {
+		work.Go(func() {
+			s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), zonewatch.Reporter(s.zone, s.log))
+		})
+	}
+
+	syncs := time.Tick(time.Second)
+	sweeps := time.After(time.Minute) // a sweep deletes the expired answers
+	for {
+		var err error
+		select {
+		case <-syncs:
+			err = s.store.sync()
+		case <-sweeps:
+			sweeps = time.After(time.Hour)
+			err = s.store.sweep(ctx, s.answerLife())
+		case <-ctx.Done():
+			return
+		}
+		if err != nil {
+			s.log.Error("the resolver's cache has failed", "error", err)
+		}
+	}
+}
+
+// answerLife returns for how long after its fetch an answer can be of use.
+func (s *Server) answerLife() time.Duration {
+	if len(s.config.Follow) > 0 {
+		return resolver.LongestStale
+	}
+	return max(s.config.MaxStale, proof.MaxAge)
+}
+
+// Close closes the cache. Run and all requests must have ended.
+func (s *Server) Close() error {
+	s.api.Close()
+	s.resolver.Close()
+	if s.zone != nil {
+		s.zone.Close()
+	}
+	return s.store.db.Close()
+}
+
+// fetched is resolver.Options.OnFetch. It logs and counts the fetch, and remembers a failure for /readyz.
+func (s *Server) fetched(country registry.Country, e *resolver.Error) {
+	s.fetchLog.Observe(country, e)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e == nil || e.Kind == resolver.Absent { // a proof that the record does not exist is a success too
+		s.fetches.WithLabelValues(string(country), "proved").Inc()
+		delete(s.failing, country)
+		return
+	}
+
+	result := string(e.Kind)
+	if e.Lie != nil {
+		result = "lie"
+	}
+	s.fetches.WithLabelValues(string(country), result).Inc()
+	s.failing[country] = fmt.Sprintf("country %s was %s when it was last asked%s", country, e.Kind, errtext.CauseSuffix(e))
+}
+
+// evidence counts the files in evidence/. Files with a dot in their name, such as temporary ones, are not evidence.
+func (s *Server) evidence() int {
+	all, _ := os.ReadDir(filepath.Join(s.config.Data, string(resolver.Evidence)))
+	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
+}
+
+// health implements api.ResolverConfig.Health. A failing country is only a warning, because the others are still served.
+func (s *Server) health() ([]string, error) {
+	var warnings []string
+	if s.zone != nil {
+		// Probe the zone with a country that cannot exist. A valid zone answers Untrusted ("not listed"). Any other error
+		// means that the zone is missing or has expired.
+		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
+			return nil, zonewatch.WithCause(s.zone, err)
+		}
+		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.RefreshWarnings(s.zone)...)
+	}
+	if s.config.Warnings != nil {
+		warnings = append(warnings, s.config.Warnings()...)
+	}
+	if n := s.evidence(); n > 0 {
+		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
+		warnings = append(warnings, s.failing[country])
+	}
+	return warnings, s.store.check()
+}

@@ -1,0 +1,64 @@
+package server
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// The registry claims to withhold its vault and its passport. The explorer follows that only for a proved suspension or revocation.
+func TestExplorerHidesWithheldOrganisation(t *testing.T) {
+	const reference = "case &lt;12&gt;"
+	labels := map[registry.OrgStatus]string{
+		registry.OrgActive: "Accredited", registry.OrgSuspended: "Suspended", registry.OrgRevoked: "Revoked",
+	}
+	for name, test := range map[string]struct {
+		status          registry.OrgStatus
+		listed, answers bool
+		want            string
+		hidden          bool
+	}{
+		"active":       {status: registry.OrgActive, listed: true, answers: true, want: "History"},
+		"suspended":    {status: registry.OrgSuspended, listed: true, answers: true, want: reference, hidden: true},
+		"revoked":      {status: registry.OrgRevoked, listed: true, answers: true, want: reference, hidden: true},
+		"not withheld": {status: registry.OrgSuspended, answers: true, want: "History"},
+		"unknown":      {status: registry.OrgSuspended, want: "Try again later", hidden: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := rogue.New()
+			r.Accredit(r.Vault, test.status, 2)
+			view := r.Seal()
+			described := wire.Registry{Country: rogue.Country, Policy: registry.DefaultPolicy(rogue.Country)}
+			if test.listed {
+				described.Withheld = []wire.Withholding{{ID: r.Vault, Reference: "case <12>"}, {ID: r.Alice, Reference: "case <12>"}}
+			}
+
+			node := rogue.NewNode()
+			defer node.Close()
+			node.Answer(func(w http.ResponseWriter, request *http.Request) {
+				if request.URL.Path == wire.PathRegistry && test.answers {
+					writeJSON(w, described)
+					return
+				}
+				view.ServeHTTP(w, request)
+			})
+			s := resolverOf(t, r, node.URL)
+
+			page := explore(s, "record?id="+string(r.Vault))
+			hidden := !strings.Contains(page, r.Head(r.Vault).Record.Name)
+			if hidden != test.hidden || !strings.Contains(page, test.want) || !strings.Contains(page, ">"+labels[test.status]+"<") {
+				t.Errorf("want %+v, got\n%s", test, page)
+			}
+			if showsDecisions := strings.Contains(page, "Registry decision"); showsDecisions == test.hidden {
+				t.Errorf("decisions shown: got %v, want them unless the organisation is withheld:\n%s", showsDecisions, page)
+			}
+			if page := explore(s, "record?id="+string(r.Alice)); !strings.Contains(page, "Public strands") {
+				t.Errorf("the passport is not shown:\n%s", page)
+			}
+		})
+	}
+}

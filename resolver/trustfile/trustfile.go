@@ -1,0 +1,89 @@
+// Package trustfile gives a server the current content of its trust file. The file changes when a registry is restored or
+// gets a new key, and the server must not need a restart for that.
+package trustfile
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+)
+
+// File is a trust file that is read again when it changes. It is safe for concurrent use.
+type File struct {
+	watched *pemfile.Watched[content]
+	unknown sync.Map // country -> unknownLog
+}
+
+type content struct {
+	signers *proof.Trust
+	pinned  resolver.Trust
+}
+
+// Nodes returns the nodes for resolver.Pinned.
+type Nodes func(*proof.Trust) []string
+
+// Open reads the file. An empty path stands for a file without logs. nodes is nil if a root zone has the nodes.
+func Open(path string, nodes Nodes) (*File, error) {
+	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
+	if err != nil {
+		return nil, err
+	}
+	return &File{watched: watched}, nil
+}
+
+func read(path string, nodes Nodes) (c content, _ error) {
+	if path == "" {
+		return content{signers: new(proof.Trust)}, nil
+	}
+
+	text, err := input.TrustFile(path)
+	if err != nil {
+		return c, err
+	}
+	c.signers, err = proof.ParseTrust(text)
+	if err != nil || nodes == nil {
+		return c, err
+	}
+
+	c.pinned, err = resolver.Pinned(text, nodes(c.signers)...)
+	return c, err
+}
+
+// Signers returns the same pointer until the file changes.
+func (f *File) Signers() *proof.Trust { return f.watched.Value().signers }
+
+// Registry implements resolver.Trust, for a file that was opened with a path and nodes.
+func (f *File) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
+	return f.watched.Value().pinned.Registry(ctx, country)
+}
+
+// Demanding is resolver.Demanding for signers that can change, such as File.Signers.
+func Demanding(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
+	return &demanding{Federation: zone, signers: signers}
+}
+
+type demanding struct {
+	resolver.Federation
+	signers func() *proof.Trust
+	current atomic.Pointer[combined]
+}
+
+// combined is the result of resolver.Demanding for these signers.
+type combined struct {
+	resolver.Trust
+	signers *proof.Trust
+}
+
+func (d *demanding) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
+	old := d.current.Load()
+	if signers := d.signers(); old == nil || old.signers != signers {
+		d.current.CompareAndSwap(old, &combined{resolver.Demanding(d.Federation, signers), signers})
+	}
+	return d.current.Load().Registry(ctx, country)
+}

@@ -1,0 +1,98 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// auditors is how many subjects are checked at a time.
+const auditors = 16
+
+// Audit runs after all faults were repaired. It checks that every node holds everything that was
+// acknowledged. What a node lacks is reported to Config.Violation. For history.Judge, it adds a last
+// linearizable read at each node to every subject. The error says that a node did not answer.
+func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	work := make(chan *history.Subject)
+	var all sync.WaitGroup
+	for range auditors {
+		all.Go(func() {
+			for s := range work {
+				if err := l.audit(ctx, s); err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+
+	for _, s := range subjects {
+		if ctx.Err() != nil {
+			break
+		}
+		work <- s
+	}
+	close(work)
+	all.Wait()
+	return context.Cause(ctx)
+}
+
+// auditor is the client number of the last reads.
+const auditor = 1 << 20
+
+func (l *Load) audit(ctx context.Context, s *history.Subject) error {
+	acked := s.Acked()
+	for _, n := range l.config.Nodes {
+		ops, err := l.caller.history(ctx, n, s.ID)
+		if err != nil {
+			return err
+		}
+		for _, op := range slices.Sorted(maps.Keys(acked)) {
+			if held, ok := ops[op]; !ok || held.Seq != acked[op].Seq {
+				l.config.Violation(history.Violation{Kind: history.Lost, ID: s.ID, Detail: fmt.Sprintf(
+					"%s does not have operation %s, seq %d, which %s acknowledged at %v", n.Name, op, acked[op].Seq, acked[op].Node, acked[op].Return.Round(time.Millisecond))})
+			} else if v, ok := s.Timely(op, held.Time.Millis(), l.config.Start); !ok {
+				l.config.Violation(v)
+			}
+		}
+
+		e := history.Event{Client: auditor}
+		err = l.lastRead(ctx, n, s, &e)
+		if err != nil {
+			return err
+		}
+		s.Events = append(s.Events, e)
+	}
+	return nil
+}
+
+// lastRead makes one linearizable read. It tries several times, since a busy node may refuse for a while.
+func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *history.Event) error {
+	for range 5 {
+		*e = history.Event{Client: auditor}
+		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)
+		var broken *brokenAnswer
+		if errors.As(err, &broken) {
+			l.config.Violation(history.Violation{Kind: history.Broken, ID: s.ID, Detail: broken.detail})
+			return nil
+		}
+		if err == nil && e.Outcome != history.Unknown {
+			return nil
+		}
+
+		if !timeutil.Sleep(ctx, time.Second) {
+			return context.Cause(ctx)
+		}
+	}
+	return fmt.Errorf("%s: a linearizable read of %s is not answered", n.Name, s.ID)
+}

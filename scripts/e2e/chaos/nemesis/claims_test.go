@@ -1,0 +1,89 @@
+//go:build e2e && linux
+
+package nemesis
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// A goroutine that injects faults first claims its nodes. So that a quorum survives, at most one voter may be claimed at a time,
+// unless one goroutine claims all nodes. Replicas do not count.
+func TestAtMostOneVoterIsClaimed(t *testing.T) {
+	t.Parallel()
+	nodes := []*fleet.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Replica: true}}
+	c := newClaims()
+	var mu sync.Mutex
+	down := map[*fleet.Node]int{}
+
+	// mark counts claims (+1) and releases (-1), and checks that rule.
+	mark := func(delta int, claimed ...*fleet.Node) {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, n := range claimed {
+			down[n] += delta
+		}
+
+		voters := 0
+		for _, n := range nodes[:3] {
+			if down[n] > 0 {
+				voters++
+			}
+		}
+
+		if voters > 1 && len(claimed) == 1 {
+			t.Errorf("%d voters are claimed at once, want at most 1", voters)
+		}
+	}
+
+	// Six goroutines claim and release at random: usually one node, and one time in ten all of them.
+	var lanes sync.WaitGroup
+	for seed := range uint64(6) {
+		lanes.Go(func() {
+			random := rand.New(rand.NewPCG(seed, 0))
+			for range 300 {
+				if random.IntN(10) == 0 {
+					if !c.everyone(t.Context()) {
+						t.Error("claiming all nodes failed")
+						return
+					}
+					mark(1, nodes...)
+					mark(-1, nodes...)
+					c.free(nil)
+					continue
+				}
+
+				n := nodes[random.IntN(len(nodes))]
+				if !c.one(t.Context(), n) {
+					t.Errorf("claiming %s failed", n.Name)
+					return
+				}
+
+				mark(1, n)
+				mark(-1, n)
+				c.free(n)
+			}
+		})
+	}
+	lanes.Wait()
+	if c.voter() != nil || len(c.holds) != 0 {
+		t.Errorf("after all releases: got the claims %v, want none", c.holds)
+	}
+
+	// While n1 is claimed, only n1 and the replica can be claimed.
+	if !c.one(t.Context(), nodes[0]) {
+		t.Fatal("claiming n1 failed")
+	}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if c.one(cancelled, nodes[1]) || c.everyone(cancelled) {
+		t.Error("a second voter was claimed")
+	}
+	if !c.one(t.Context(), nodes[0]) || !c.one(t.Context(), nodes[3]) {
+		t.Error("claiming n1 again, or the replica, failed: want both to succeed")
+	}
+}

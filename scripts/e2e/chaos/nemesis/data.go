@@ -1,0 +1,126 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// The faults in this file claim all nodes. Each needs at least two nodes with complete data, and a node that
+// is just joining has none.
+
+// copiedData starts a node on a copy of another node's data, and then on its own data again.
+func copiedData(ctx context.Context, l *lane) error {
+	owner, n := l.two()
+	if !l.claims.everyone(ctx) {
+		return errSkipped
+	}
+	defer l.claims.free(nil)
+
+	l.config.Log.Info("copied data", "node", n.Name, "of", owner.Name)
+	return l.withCopy(ctx, CopiedData, owner, func(data string) error {
+		trying, stop := context.WithTimeout(ctx, patience)
+		defer stop()
+		end, err := n.RunOn(trying, data)
+		if err := errors.Join(err, n.Start()); err != nil {
+			return err
+		}
+		if ctx.Err() != nil {
+			return errSkipped
+		}
+		l.refused(n, owner, end)
+		l.recovered(ctx, CopiedData, n)
+		return nil
+	})
+}
+
+// swappedData starts two nodes on each other's data, and then on their own data again.
+func swappedData(ctx context.Context, l *lane) error {
+	a, b := l.two()
+	if !l.claims.everyone(ctx) {
+		return errSkipped
+	}
+	defer l.claims.free(nil)
+
+	l.config.Log.Info("swapped data", "node", a.Name, "other", b.Name)
+	trying, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	endOfA, endOfB, err := l.fleet.Swap(trying, a, b)
+	if err := errors.Join(err, a.Start(), b.Start()); err != nil {
+		return err
+	}
+	if ctx.Err() != nil {
+		return errSkipped
+	}
+
+	l.refused(a, b, endOfA)
+	l.refused(b, a, endOfB)
+	l.recovered(ctx, SwappedData, a, b)
+	return nil
+}
+
+// clonedNode runs a clone of a node beside it, under the same name and at another address.
+func clonedNode(ctx context.Context, l *lane) error {
+	n, _ := l.two()
+	if !l.claims.everyone(ctx) { // while a node is down, its clone may rightly take its place
+		return errSkipped
+	}
+	defer l.claims.free(nil)
+
+	l.config.Log.Info("cloned node", "node", n.Name)
+	return l.withCopy(ctx, ClonedNode, n, func(data string) error {
+		exits := fmt.Sprint(n.Exits())
+		trying, stop := context.WithTimeout(ctx, patience)
+		defer stop()
+		end, err := n.RunClone(trying, data)
+		switch {
+		case err != nil:
+			return err
+		case ctx.Err() != nil:
+			return errSkipped
+		case end.Code <= 0 || !strings.Contains(end.Verdict(), "under the name"):
+			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf(
+				"a clone of %s ran beside it: expected that it ends by itself and says why, within %v: %s", n.Name, patience, end)})
+		case fmt.Sprint(n.Exits()) != exits:
+			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
+		}
+
+		l.recovered(ctx, ClonedNode, n)
+		return nil
+	})
+}
+
+// two returns two different nodes. One may be the replica.
+func (l *lane) two() (*fleet.Node, *fleet.Node) {
+	order := l.random.Perm(len(l.fleet.Nodes()))
+	return l.fleet.Nodes()[order[0]], l.fleet.Nodes()[order[1]]
+}
+
+// withCopy copies a node's data while the node is down, starts the node again, and calls do with the copy.
+func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(data string) error) (err error) {
+	dir, err := os.MkdirTemp("", "dcann-copy.")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	data := filepath.Join(dir, "data")
+	if err := errors.Join(n.CopyData(data), n.Start()); err != nil {
+		return err
+	}
+	l.recovered(ctx, kind, n)
+	return do(data)
+}
+
+// refused expects that n did not run on the data of owner, and that its error names owner.
+func (l *lane) refused(n, owner *fleet.Node, end fleet.End) {
+	if end.Code != fleet.ExitUsage || !strings.Contains(end.Verdict(), "node "+owner.Name) {
+		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(
+			"%s was started on the data of %s: expected exit status %d and an error that names %s: %s", n.Name, owner.Name, fleet.ExitUsage, owner.Name, end)})
+	}
+}

@@ -1,0 +1,82 @@
+package nemesis
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// The kinds of fault.
+const (
+	KillLeader   Kind = "kill leader"       // SIGKILL
+	KillFollower Kind = "kill follower"     // SIGKILL
+	StopLeader   Kind = "freeze leader"     // SIGSTOP for longer than an election, then SIGCONT
+	StopFollower Kind = "freeze follower"   // the same for another voter or the replica
+	PowerCut     Kind = "power cut"         // SIGKILL, and the disk loses what was not synced
+	RestartAll   Kind = "restart all"       // all at once, by SIGKILL or a power cut
+	Partition    Kind = "partition"         // a voter, mostly the leader, is cut off from all nodes
+	OneWay       Kind = "one-way loss"      // messages between some nodes are lost in one direction only
+	FullDisk     Kind = "full disk"         // nearly full, or to the last block
+	SlowDisk     Kind = "slow disk"         // writes wait, seldom until a watchdog must act
+	DiskLost     Kind = "disk lost"         // a voter loses all its data, and is started again
+	CopiedData   Kind = "copied data"       // a node is started on a copy of another node's data
+	SwappedData  Kind = "swapped data"      // two nodes are started on each other's data
+	RolledBack   Kind = "rolled back"       // a voter is started on an older copy of its own data
+	ClonedNode   Kind = "cloned node"       // a clone of a node runs beside it, under the same name
+	WrongClock   Kind = "wrong clock"       // a voter's clock is wrong for a while, by seconds to years
+	StalledLog   Kind = "stalled log"       // nobody reads the log of a voter, and its pipe is full
+	Members      Kind = "membership"        // a member is removed, loses all its data, and joins again
+	HalfOpen     Kind = "half-open clients" // many connections to both ports of a node send nothing
+	Transfer     Kind = "transfer"          // another voter is told to lead
+)
+
+// lanes run at the same time. Their pauses are chosen so that all kinds are about equally frequent.
+var lanes = []struct {
+	name        string
+	least, most int // pause between two faults, in milliseconds
+	faults      []fault
+}{
+	{"processes", 0, 100, []fault{
+		{KillLeader, nil, killLeader},
+		{KillFollower, nil, killFollower},
+		{StopLeader, nil, stopLeader},
+		{StopFollower, nil, stopFollower},
+		{PowerCut, (*fleet.Fleet).HasDisks, powerCut},
+		{RestartAll, nil, restartAll},
+	}},
+	{"wires", 1000, 3000, []fault{
+		{Partition, (*fleet.Fleet).HasWires, partition},
+		{OneWay, (*fleet.Fleet).HasWires, oneWay},
+	}},
+	{"disks", 2500, 5000, []fault{
+		{FullDisk, (*fleet.Fleet).HasDisks, fullDisk},
+		{SlowDisk, (*fleet.Fleet).HasDisks, slowDisk},
+	}},
+	{"members", 4000, 8000, []fault{
+		{Members, nil, members},
+	}},
+	{"losses", 5000, 9000, []fault{
+		{DiskLost, nil, diskLost},
+	}},
+	{"data", 3000, 6000, []fault{
+		{CopiedData, nil, copiedData},
+		{SwappedData, nil, swappedData},
+		{RolledBack, nil, rolledBack},
+		{ClonedNode, nil, clonedNode},
+	}},
+	{"clocks", 3000, 7000, []fault{
+		{WrongClock, (*fleet.Fleet).HasClocks, wrongClock},
+	}},
+	{"clients", 4000, 8000, []fault{
+		{HalfOpen, nil, halfOpen},
+	}},
+	{"logs", 3000, 7000, []fault{
+		{StalledLog, nil, stalledLog},
+	}},
+	{"leadership", 3000, 8000, []fault{
+		{Transfer, nil, transfer},
+	}},
+}
+
+// always returns a context for repairs, which are made even if the run is over.
+func always(ctx context.Context) context.Context { return context.WithoutCancel(ctx) }

@@ -1,0 +1,267 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// Kind names a kind of fault.
+type Kind string
+
+// Config says which nodes to strike, and how.
+type Config struct {
+	Fleet *fleet.Fleet
+	Seed  uint64
+	Kinds []Kind // the kinds to choose from; default: Possible
+	Log   *slog.Logger
+	// Acknowledged returns how many writes have been acknowledged so far.
+	Acknowledged func() int
+	Violation    func(history.Violation)
+}
+
+// Nemesis is all lanes. Make it with New, and run it once.
+type Nemesis struct {
+	config Config
+	fleet  *fleet.Fleet
+	claims *claims
+
+	mu   sync.Mutex
+	done map[Kind]int
+	goal int // kinds that have struck this often strike no more; 0: no limit
+}
+
+// fault is one kind of fault. strike breaks something, repairs it, and returns nil. It returns errSkipped if
+// the fault does not count. Any other error is a defect of the harness.
+type fault struct {
+	kind   Kind
+	needs  func(*fleet.Fleet) bool // what the fleet must have; nil: nothing
+	strike func(context.Context, *lane) error
+}
+
+// lane injects one fault after the other. It belongs to one goroutine.
+type lane struct {
+	*Nemesis
+	name        string
+	least, most int
+	random      *rand.Rand
+	faults      []fault
+}
+
+// errSkipped is the error of a fault that does not count. It found nothing to break, for example because no
+// node leads, or the run ended before the fault was complete.
+var errSkipped = errors.New("skipped")
+
+// Kinds returns all kinds, in the order of the summary.
+func Kinds() []Kind {
+	var kinds []Kind
+	for _, lane := range lanes {
+		for _, f := range lane.faults {
+			kinds = append(kinds, f.kind)
+		}
+	}
+	return kinds
+}
+
+// Possible returns the kinds that can be injected into f.
+func Possible(f *fleet.Fleet) []Kind {
+	var kinds []Kind
+	for _, lane := range lanes {
+		for _, fault := range lane.faults {
+			if fault.needs == nil || fault.needs(f) {
+				kinds = append(kinds, fault.kind)
+			}
+		}
+	}
+	return kinds
+}
+
+// New makes a nemesis.
+func New(c Config) *Nemesis {
+	if c.Kinds == nil {
+		c.Kinds = Possible(c.Fleet)
+	}
+	return &Nemesis{config: c, fleet: c.Fleet, claims: newClaims(), done: map[Kind]int{}}
+}
+
+// Run injects faults until ctx is done. When it returns, everything is repaired, but nodes may still be
+// starting.
+func (n *Nemesis) Run(ctx context.Context) error {
+	var all sync.WaitGroup
+	errs := make([]error, len(lanes))
+	for i, plan := range lanes {
+		l := &lane{Nemesis: n, name: plan.name, least: plan.least, most: plan.most, random: rand.New(rand.NewPCG(n.config.Seed, 1<<32+uint64(i)))}
+		for _, f := range plan.faults {
+			if slices.Contains(n.config.Kinds, f.kind) {
+				l.faults = append(l.faults, f)
+			}
+		}
+		if len(l.faults) > 0 {
+			all.Go(func() { errs[i] = l.run(ctx) })
+		}
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// Done returns how many faults of each kind were injected so far.
+func (n *Nemesis) Done() map[Kind]int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	done := map[Kind]int{}
+	for kind, times := range n.done {
+		done[kind] = times
+	}
+	return done
+}
+
+// Finish stops each kind of fault once it has struck this often. The missing kinds then have the nodes to themselves.
+func (n *Nemesis) Finish(times int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.goal = times
+}
+
+func (n *Nemesis) finished(kind Kind) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.goal > 0 && n.done[kind] >= n.goal
+}
+
+func (l *lane) run(ctx context.Context) error {
+	for {
+		for _, i := range l.random.Perm(len(l.faults)) {
+			f := l.faults[i]
+			l.pause(ctx, l.least, l.most)
+			if ctx.Err() != nil {
+				return nil
+			}
+			if l.finished(f.kind) {
+				continue
+			}
+
+			began := time.Now()
+			err := f.strike(ctx, l)
+			switch {
+			case errors.Is(err, errSkipped):
+				l.config.Log.Info("skipped", "lane", l.name, "kind", f.kind)
+				continue
+			case err != nil:
+				return fmt.Errorf("%s: %w", f.kind, err)
+			}
+
+			l.config.Log.Info("struck", "lane", l.name, "kind", f.kind, "took", time.Since(began).Round(time.Millisecond))
+			l.mu.Lock()
+			l.done[f.kind]++
+			l.mu.Unlock()
+		}
+	}
+}
+
+// pause waits for a random time between least and most milliseconds, or until ctx is done. A fixed time takes no
+// random number. Loops that wait for something pause as often as it takes, and the seed alone must decide the
+// plan.
+func (l *lane) pause(ctx context.Context, least, most int) {
+	d := time.Duration(least) * time.Millisecond
+	if least < most {
+		d += time.Duration(l.random.IntN(most-least+1)) * time.Millisecond
+	}
+	timeutil.Sleep(ctx, d)
+}
+
+// leader claims the node that leads now.
+func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
+	for range 10 {
+		n, _ := l.fleet.Leader(ctx)
+		if n == nil {
+			l.pause(ctx, 50, 50)
+			continue
+		}
+		if !l.claims.one(ctx, n) {
+			return nil, errSkipped
+		}
+		if now, _ := l.fleet.Leader(ctx); now == n {
+			return n, nil
+		}
+		l.claims.free(n) // it was deposed while the lane waited
+	}
+	return nil, errSkipped
+}
+
+// either claims the leader or a follower, each half of the time.
+func (l *lane) either(ctx context.Context) (*fleet.Node, error) {
+	if l.random.IntN(2) == 0 {
+		return l.leader(ctx)
+	}
+	return l.follower(ctx)
+}
+
+// follower claims a voter that does not lead.
+func (l *lane) follower(ctx context.Context) (*fleet.Node, error) {
+	pick := l.random.IntN(fleet.Voters - 1)
+	for range 10 {
+		leader, _ := l.fleet.Leader(ctx)
+		if leader == nil {
+			l.pause(ctx, 50, 50)
+			continue
+		}
+		n := l.others(leader)[pick]
+		if !l.claims.one(ctx, n) {
+			return nil, errSkipped
+		}
+		if now, _ := l.fleet.Leader(ctx); now != n {
+			return n, nil
+		}
+		l.claims.free(n)
+	}
+	return nil, errSkipped
+}
+
+// others returns all voters except n.
+func (l *lane) others(n *fleet.Node) []*fleet.Node {
+	return slices.DeleteFunc(slices.Clone(l.fleet.VoterNodes()), func(o *fleet.Node) bool { return o == n })
+}
+
+// patience is how long the registry may take to recover after a fault was repaired. It is long because four
+// nodes, all clients and all lanes share the machine. Other faults may also strike the same node meanwhile: a
+// slow disk, a cut cable, a change of leader. The longest gap between writes in the summary shows how quick
+// the registry really is.
+const patience = time.Minute
+
+// recovered waits until another write is acknowledged and all of nodes are ready. If that takes longer than
+// patience, it reports a violation.
+func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) {
+	deadline := time.Now().Add(patience)
+	before := l.config.Acknowledged()
+	for ctx.Err() == nil {
+		missing := ""
+		if l.config.Acknowledged() == before {
+			missing = "no write is acknowledged"
+		}
+		for _, n := range nodes {
+			if !n.Ready(ctx) {
+				missing = n.Name + " is not ready"
+			}
+		}
+
+		if missing == "" {
+			return
+		}
+		if time.Now().After(deadline) {
+			if ctx.Err() == nil {
+				l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after %s, %s", patience, after, missing)})
+			}
+			return
+		}
+		l.pause(ctx, 20, 20)
+	}
+}

@@ -1,0 +1,91 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// rolledBack replaces a voter's data with an older copy of them, as the restore of a machine image does. Half
+// of the time, all nodes go down with it.
+func rolledBack(ctx context.Context, l *lane) error {
+	together := l.random.IntN(2) == 0
+	n, err := l.follower(ctx)
+	if err != nil {
+		return err
+	}
+	l.config.Log.Info("data kept", "node", n.Name)
+	err = errors.Join(n.KeepData(), n.Start())
+	if err == nil {
+		l.recovered(ctx, RolledBack, n)
+	}
+	l.claims.free(n)
+	switch {
+	// Another fault has filled the node's disk, or wiped it.
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, fs.ErrNotExist):
+		return errSkipped
+	case err != nil:
+		return err
+	}
+	l.pause(ctx, 0, 3000) // other faults may strike the node meanwhile
+
+	if !l.claims.everyone(ctx) {
+		return errSkipped
+	}
+	defer l.claims.free(nil)
+	well, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if err := l.fleet.Well(well); err != nil && ctx.Err() == nil {
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after every fault was repaired: %v", patience, err)})
+		return errSkipped
+	}
+	l.pause(ctx, remembered, remembered)
+	if ctx.Err() != nil {
+		return errSkipped
+	}
+	l.config.Log.Info("data rolled back", "node", n.Name, "together", together)
+	if together {
+		err = l.rollBackTogether(ctx, n)
+	} else {
+		err = errors.Join(n.RollBack(), n.Start())
+	}
+	if err != nil {
+		return err
+	}
+	l.recovered(ctx, RolledBack, l.fleet.Nodes()...)
+	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) }) {
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " was rolled back, and does not get its vote back"})
+	}
+	return nil
+}
+
+// remembered is how long it may take, in milliseconds, until all nodes have stored how far the data of each
+// node reach. They tell each other every second. If a node loses only newer data than that, no other node can
+// tell.
+const remembered = 4000
+
+// rollBackTogether makes n forget writes that only one other voter holds. Then it runs n together with the
+// voter that lacks them. If n voted, these two would be a majority, and the writes would be lost. The other
+// nodes start last.
+func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
+	others := l.others(n)
+	behind := others[l.random.IntN(len(others))]
+	behind.Kill()
+	l.recovered(ctx, RolledBack)
+	l.pause(ctx, 100, 500)
+
+	for _, other := range l.fleet.Nodes() {
+		other.Kill()
+	}
+	err := errors.Join(n.RollBack(), n.Start(), behind.Start())
+	l.pause(ctx, 1500, 2500)
+	for _, other := range l.fleet.Nodes() {
+		err = errors.Join(err, other.Start())
+	}
+	return err
+}

@@ -1,0 +1,131 @@
+//go:build e2e && linux
+
+package custody
+
+import (
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+var (
+	seed   = flag.Uint64("seed", testkit.FaultSeed(), "the seed of the run; 0 picks a random one")
+	rounds = flag.Int("rounds", 1, "how often the run plays each scene")
+	only   = flag.String("scene", "", "play only the scenes with this text in their names")
+)
+
+// mutant is the product with one function disabled. The harness must notice that.
+type mutant struct {
+	name, file string
+	function   string // the first line of the function
+	scenes     string // part of the names of the scenes that must fail
+	reason     reason // why they must fail
+}
+
+var mutants = []mutant{
+	{
+		name:     "without the replay",
+		file:     "apps/gate/internal/replay/replay.go",
+		function: "func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {",
+		scenes:   "goes back",
+		reason:   readAfterLoss,
+	},
+	{
+		name:     "without the comparison",
+		file:     "apps/holder/move_files.go",
+		function: "func (c *copier) untilEqual(ctx context.Context) error {",
+		scenes:   "write during a move",
+		reason:   lostInMove,
+	},
+}
+
+// patch adds code after a line of the product.
+type patch struct{ file, line, code string }
+
+func (m mutant) patch() patch { return patch{m.file, m.function, " return nil;"} }
+
+// overlay returns the flag with which go builds the product with patches.
+func overlay(t *testing.T, patches ...patch) string {
+	replaced := map[string]string{}
+	for _, p := range patches {
+		path, err := filepath.Abs("../../../" + p.file)
+		storagetest.Must(t, err)
+		source, err := os.ReadFile(path)
+		if err != nil || bytes.Count(source, []byte(p.line)) != 1 {
+			t.Fatalf("a patch no longer applies (%v), want this line once in %s:\n%s", err, p.file, p.line)
+		}
+
+		replaced[path] = filepath.Join(t.TempDir(), "patched.go")
+		storagetest.Must(t, os.WriteFile(replaced[path], bytes.Replace(source, []byte(p.line), []byte(p.line+p.code), 1), 0o600))
+	}
+
+	list := filepath.Join(t.TempDir(), "overlay.json")
+	text, _ := json.Marshal(map[string]any{"Replace": replaced})
+	storagetest.Must(t, os.WriteFile(list, text, 0o600))
+	return "-overlay=" + list
+}
+
+// announceSeed picks the seed if the flag leaves that to chance, and prints how to repeat the test.
+func announceSeed(t *testing.T) {
+	if *seed == 0 {
+		*seed = 1 + rand.Uint64N(1e9)
+	}
+	fmt.Printf("to play this run again: go test -tags e2e ./scripts/e2e/custody -run %s -seed %d -rounds %d\n", t.Name(), *seed, *rounds)
+}
+
+// TestCustody checks that no acknowledged file or revocation is lost when processes die, stores roll back and blobs are corrupted.
+func TestCustody(t *testing.T) {
+	announceSeed(t)
+	program := os.Getenv("DCANN") // such as a release
+	if program == "" {
+		program = build(t, overlay(t, settableClock))
+	}
+
+	r := newRun(t, program, storagetest.S3(t))
+	if failed := r.play(*only); failed != nil {
+		t.Fatal(r.report(failed))
+	}
+	t.Log(r.tally)
+}
+
+// TestMutantsAreCaught tests the harness: it must fail on each mutant, for the mutant's reason.
+func TestMutantsAreCaught(t *testing.T) {
+	announceSeed(t)
+	bucket := storagetest.S3(t)
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			r := newRun(t, build(t, overlay(t, m.patch())), bucket)
+			switch failed := r.play(m.scenes); {
+			case failed == nil:
+				t.Fatal(r.report(&failure{"the run has not noticed the mutation", "expected: " + string(m.reason)}))
+			case failed.reason != m.reason:
+				t.Fatalf("%s\nexpected another failure: %s", r.report(failed), m.reason)
+			default:
+				t.Logf("the run fails as it must: %v", failed)
+			}
+		})
+	}
+}
+
+func build(t *testing.T, flags ...string) (program string) {
+	program = filepath.Join(t.TempDir(), "dcann")
+	storagetest.Must(t, proc.Build(t.Context(), program, "", flags...))
+	return program
+}
+
+// TestMutationsApply fails as soon as a function that a mutant disables is renamed or removed.
+func TestMutationsApply(t *testing.T) {
+	for _, m := range mutants {
+		overlay(t, m.patch())
+	}
+	overlay(t, settableClock)
+}

@@ -1,0 +1,169 @@
+//go:build e2e && linux
+
+package custody
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// This file starts the servers of a run: a registry, and three vaults with different kinds of storage.
+
+// vault is a provider with its gates. Clients reach them through a proxy, which is in proxy_test.go.
+type vault struct {
+	name, id     string
+	gates        []*gate
+	blobs        blobs             // nil with an upstream
+	pair         *storagetest.Pair // nil unless the store is PostgreSQL
+	lost         []span            // periods of lost writes that the wallet has warned of
+	willRollBack bool              // its store is going to lose what it gets now
+
+	serving    atomic.Pointer[gate]
+	breakpoint atomic.Pointer[breakpoint]
+}
+
+// gate is a process. Its journal is outside its data directory, so a snapshot does not take that back.
+type gate struct {
+	name, address string
+	args          []string
+	process       *proc.Process // nil while it is down
+}
+
+type company struct{ name, id string }
+
+const class = "PurchasesAndSpendingHabit"
+
+func newRun(t *testing.T, program, bucket string) *run {
+	dir := testkit.SocketDir(t)
+	r := &run{t: t, program: program, dir: dir, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
+	r.env = []string{
+		"HOME=" + dir,
+		"DCANN_ALLOW_PRIVATE=true",
+		"AWS_ENDPOINT_URL=" + bucket,
+		"AWS_ACCESS_KEY_ID=gate",
+		"AWS_SECRET_ACCESS_KEY=" + storagetest.Password,
+	}
+	return r
+}
+
+// open starts the registry and the vaults, and makes the companies and the person.
+func (r *run) open() {
+	address := "127.0.0.1:" + testkit.Port(r.t)
+	r.serve("registry", "serve", "--dev", "--country", "xz", "--data", "registry", "--http", address)
+	r.env = append(r.env, "DCANN_REGISTRY=http://"+address)
+	r.await(func() error { return get("http://" + address + "/readyz") })
+	r.must(os.WriteFile(r.path("trust.txt"), []byte(r.do("operator", "trust")+"\n"), 0o600))
+	r.env = append(r.env, "DCANN_TRUST="+r.path("trust.txt"))
+	r.do("operator", "policy next --key registry/accreditation.pem --per-hour 1000 --per-day 1000 --out policy.jwt") // each move counts
+	r.do("operator", "policy submit --admin unix:registry/admin.sock policy.jwt")
+
+	for _, name := range []string{"shop", "bank"} {
+		r.companies = append(r.companies, company{
+			name,
+			r.register(name,
+				"--role recipient --domain "+name+".example --use ServicePersonalisation:"+class),
+		})
+	}
+
+	r.own = r.newVault("own", 1, "")
+	r.own.blobs = directory(r.path("own-1", "files"))
+	pair := storagetest.PostgresPair(r.t)
+	prefix := storagetest.Name()
+	r.database = r.newVault("database", 2, "--store "+pair.URL+" --bucket s3://vault/"+prefix)
+	r.database.pair = pair
+	r.database.blobs = r.bucket(prefix)
+	server := pick(r, []func(testing.TB) string{storagetest.Nginx, storagetest.Apache, storagetest.Rclone})
+	r.webdav = r.newVault("webdav", 1, "--upstream "+server(r.t))
+
+	r.do("laptop", "wallet init --sheet sheet.txt")
+	for i, name := range []string{"orders", "bills", "notes"} {
+		r.startGates(r.vaults[i])
+		r.do("laptop", "vault add %s --class %s --provider %s --yes", name, class, r.vaults[i].id)
+		r.strands = append(r.strands, &strand{name: name, at: r.vaults[i], files: map[string]*file{}, sent: map[digest]bool{}})
+	}
+	r.do("phone", "wallet recover --keep-keys --yes --undo none sheet.txt")
+}
+
+// register makes an active organisation, whose sign key is in NAME.pem.
+func (r *run) register(name, flags string) (id string) {
+	r.do("operator", "key new --out %s-rotation.pem", name)
+	r.do("operator", "key new --out %s.pem", name)
+	id = r.do("operator", "org create --rotation %s-rotation.pem --sign-key %[1]s.pem --name %[1]s --proof-wait 0 %s", name, flags)
+	r.do("operator", "org status --accreditation-key registry/accreditation.pem --status active %s", id)
+	return id
+}
+
+func (r *run) newVault(name string, gates int, flags string) *vault {
+	v := &vault{name: name}
+	v.id = r.register(name, "--role provider --endpoint "+v.listen(r.t))
+	for i := range gates {
+		g := &gate{name: fmt.Sprint(name, "-", i+1), address: "127.0.0.1:" + testkit.Port(r.t)}
+		g.args = strings.Fields(fmt.Sprintf("gate --provider %s --sign-key %s.pem --data %s --revocations %[3]s.journal --http %s "+
+			"--refresh 1s --min-free 16MiB %s", v.id, name, g.name, g.address, flags))
+		v.gates = append(v.gates, g)
+	}
+	v.serving.Store(v.gates[0])
+	r.vaults = append(r.vaults, v)
+	return v
+}
+
+// startGates starts the gates of a vault that are down, and waits until all have compared their journals with the store.
+func (r *run) startGates(v *vault) {
+	for _, g := range v.gates {
+		if g.process == nil {
+			r.logf("START %s", g.name)
+			g.process = r.serve(g.name, g.args...)
+		}
+	}
+	for _, g := range v.gates {
+		r.await(func() error { return get("http://" + g.address + "/dcann/readyz") })
+	}
+}
+
+func (r *run) stopGate(g *gate, how os.Signal) {
+	g.process.Stop(how)
+	g.process = nil
+	r.logf("STOP %s: %v", g.name, how)
+}
+
+// client keeps no connections, since their servers die.
+var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.Patience}
+
+// get returns an error unless the URL answers with 200.
+func get(url string) error {
+	status, body, err := ask(url, "")
+	if err == nil && status != http.StatusOK {
+		err = fmt.Errorf("%s: %d %s", url, status, body)
+	}
+	return err
+}
+
+// ask sends a GET, with a bearer token unless that is empty.
+func ask(url, token string) (status int, body []byte, _ error) {
+	request, err := http.NewRequest(http.MethodGet, url, nil)
+	if err != nil {
+		return 0, nil, err
+	}
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+
+	answer, err := client.Do(request)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer answer.Body.Close()
+
+	body, err = io.ReadAll(answer.Body)
+	return answer.StatusCode, body, err
+}

@@ -1,0 +1,130 @@
+//go:build e2e && linux
+
+package dependencies
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/node/peer"
+)
+
+// The functions that return a fault set up rows of the table in table_test.go. That test calls inject, expects health to
+// match the pattern cause, calls repair, and expects the node to work again.
+
+// readOnlyState lets a single node create no file in the directory of its state.
+func readOnlyState(t *testing.T) fault {
+	s := newSite(t)
+	s.startRegistry()
+	manifests, _ := filepath.Glob(s.path("registry/state*/MANIFEST-*"))
+	if len(manifests) == 0 {
+		t.Fatal("the node has no state")
+	}
+	dir := filepath.Dir(manifests[0])
+
+	return fault{
+		works: func() error { return s.createPassport(s.registry) },
+		inject: func() {
+			storagetest.Must(t, syscall.Mount(dir, dir, "", syscall.MS_BIND, ""))
+			t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
+			storagetest.Must(t, syscall.Mount("", dir, "", syscall.MS_REMOUNT|syscall.MS_BIND|syscall.MS_RDONLY, ""))
+		},
+		health: func() string { return s.nodeHealth(s.registry, "--admin unix:registry/admin.sock") },
+		cause:  `readyz: .*read-only file system.*\nclient: .*read-only file system.*\nstatus: .*read-only file system`,
+		repair: func() { storagetest.Must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) },
+	}
+}
+
+// stoppedPeer kills a node that n1 needs for its majority.
+func stoppedPeer(t *testing.T) fault {
+	s := newSite(t)
+	f, n2 := s.startTwoNodes()
+
+	f.inject = func() { n2.Stop(syscall.SIGKILL) }
+	f.cause = `readyz: 503 .*n2 .*\(connection refused\).*\nclient: .*n2 \(connection refused\).*\n` +
+		`status: .*n1 cannot reach n2: .* at 127\..*connection refused`
+	f.repair = func() { proc.Start(t, s.command("serve --config D/n2/node.yaml")) }
+	return f
+}
+
+// expiredCertificate lets the certificate of n1 expire while it runs.
+func expiredCertificate(t *testing.T) fault {
+	s := newSite(t)
+	f, n2 := s.startTwoNodes()
+
+	read := func(name string) []byte {
+		text, err := os.ReadFile(s.path(name))
+		storagetest.Must(t, err)
+		return text
+	}
+	authority, err := peer.LoadAuthority(read("D/ca.pem"), read("D/ca-key.pem"))
+	storagetest.Must(t, err)
+
+	// A node loads only a valid certificate, so issue short-lived ones until it has taken one.
+	f.inject = func() {
+		testkit.Until(t, func() error {
+			cert, key, err := authority.Issue("n1", nil, time.Now(), 3*time.Second)
+			storagetest.Must(t, err)
+			s.write("D/n1/key.pem", string(key))
+			s.write("D/n1/cert.pem", string(cert))
+			return expect(`.*\(node-cert\) expire`, readyz(s.registry))
+		})
+
+		// The open connections were made with the long-lived certificate, and would outlast this one.
+		n2.Stop(syscall.SIGKILL)
+		proc.Start(t, s.command("serve --config D/n2/node.yaml"))
+	}
+	f.cause = `readyz: 503 .*\(node-cert\) expired.*\nclient: .*\(node-cert\) expired.*\nstatus: .*\(node-cert\) expired`
+	f.repair = func() { s.run("cluster renew --dir D n1") }
+	return f
+}
+
+// startTwoNodes starts a registry of n1 and n2, and returns the process of n2. The fault's works and health ask n1.
+func (s *site) startTwoNodes() (fault, *proc.Process) {
+	s.registry = testkit.Address(s.t)
+	peer1 := testkit.Address(s.t)
+	peer2 := testkit.Address(s.t)
+	s.run("cluster init --dir D --country xa --set min-free=1MiB --node n1=%s,%s --node n2=%s,127.0.0.1:0", peer1, s.registry, peer2)
+
+	n2 := proc.Start(s.t, s.command("serve --config D/n2/node.yaml"))
+	s.serve(s.registry, "serve --config D/n1/node.yaml")
+
+	return fault{
+		works: func() error {
+			if err := proc.Run(s.t, s.command("cluster status --check --config D/n1/node.yaml")).Err(); err != nil {
+				return err
+			}
+			return s.createPassport(s.registry)
+		},
+		health: func() string { return s.nodeHealth(s.registry, "--config D/n1/node.yaml", peer1, peer2, "D/n1") },
+	}, n2
+}
+
+// createPassport makes one attempt to write at a node.
+func (s *site) createPassport(address string) error {
+	storagetest.Must(s.t, os.RemoveAll(s.path("holder.pem")))
+	s.run("key new --out holder.pem")
+	return proc.Run(s.t, s.command("passport create --registry http://%s --retry 0s --proof-wait 0 --rotation holder.pem", address)).Err()
+}
+
+// nodeHealth returns a line each for /readyz, a client's write and cluster status. It fails the test if public answers reveal the
+// node's directory, or one of the private texts.
+func (s *site) nodeHealth(address, statusFlags string, private ...string) string {
+	oneLine := func(v any) string { return strings.Join(strings.Fields(fmt.Sprint(v)), " ") }
+
+	public := "readyz: " + oneLine(readyz(address)) + "\nclient: " + oneLine(s.createPassport(address))
+	for _, text := range append(private, s.path("registry")) {
+		if strings.Contains(public, text) {
+			s.t.Fatalf("a public answer reveals %q:\n%s", text, public)
+		}
+	}
+	return public + "\nstatus: " + oneLine(s.run("cluster status %s", statusFlags))
+}

@@ -1,0 +1,64 @@
+//go:build e2e && linux
+
+package dependencies
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+)
+
+// Each function here sets up one row of the table in table_test.go. That test calls inject, expects the gate's health to
+// match the pattern cause, calls repair, and expects the gate to work again.
+
+// readOnlyDatabase does what a managed PostgreSQL does when its disk is nearly full.
+func readOnlyDatabase(t *testing.T) fault {
+	database := storagetest.Postgres(t)(t)
+	s := newSite(t)
+	s.startRegistry()
+
+	f := s.startGate("--store " + database)
+	f.inject = func() { storagetest.Set(t, database, "default_transaction_read_only", "on") }
+	f.cause = `(?s)^503 .*read-only.*disk is nearly full`
+	f.repair = func() { storagetest.Set(t, database, "default_transaction_read_only", "off") }
+	return f
+}
+
+// changedPassword changes the password at the database first, and in the gate's file later.
+func changedPassword(t *testing.T) fault {
+	const next = "the-next-password"
+	database := storagetest.Postgres(t)(t)
+	s := newSite(t)
+	s.startRegistry()
+	s.write("pgpass", "*:*:*:gate:"+storagetest.Password)
+	s.env = append(s.env, "PGPASSWORD=", "PGPASSFILE="+s.path("pgpass"))
+
+	f := s.startGate("--store " + strings.Replace(database, ":"+storagetest.Password, "", 1))
+	f.inject = func() {
+		storagetest.Must(t, storagetest.SQL(t.Context(), database, `begin; alter role gate password '`+next+`'; commit;
+			select pg_terminate_backend(pid) from pg_stat_activity where usename = 'gate' and pid <> pg_backend_pid()`))
+	}
+	f.cause = `(?s)^503 .*password authentication failed.*pgpass`
+	f.repair = func() { s.write("pgpass", "*:*:*:gate:"+next) }
+	return f
+}
+
+// wrongBucketKey gives the gate a key that the bucket's server does not accept.
+func wrongBucketKey(t *testing.T) fault {
+	endpoint := storagetest.S3(t)
+	s := newSite(t)
+	s.startRegistry()
+	install := func(key string) {
+		s.write("credentials", "[default]\naws_access_key_id = gate\naws_secret_access_key = "+key)
+	}
+	install(storagetest.Password)
+	s.env = append(s.env, "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_PROFILE=",
+		"AWS_SHARED_CREDENTIALS_FILE="+s.path("credentials"))
+
+	f := s.startGate("--bucket s3://vault --bucket-endpoint " + endpoint)
+	f.inject = func() { install("a-mistyped-key") }
+	f.cause = `the bucket does not serve.*keys are wrong`
+	f.repair = func() { install(storagetest.Password) }
+	return f
+}

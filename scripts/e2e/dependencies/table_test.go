@@ -1,0 +1,86 @@
+//go:build e2e && linux
+
+package dependencies
+
+import (
+	"fmt"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+func TestMain(m *testing.M) {
+	proc.Isolate()
+	e2e.Main(m)
+}
+
+// reactionLimit is how long a server may take to name a cause, and to work again.
+const reactionLimit = 30 * time.Second
+
+// table has a row for each kind of dependency. A row's function starts the servers.
+var table = []struct {
+	name  string
+	start func(*testing.T) fault
+}{
+	{"disk operation", readOnlyState},
+	{"peer", stoppedPeer},
+	{"certificate", expiredCertificate},
+	{"database", readOnlyDatabase},
+	{"password file", changedPassword},
+	{"bucket", wrongBucketKey},
+	{"DNS answer", wrongDNSAnswer},
+	{"trust file", restoredRegistry},
+}
+
+// fault is one way to break a dependency of running servers.
+type fault struct {
+	works  func() error  // does a user's job, and checks that health reports nothing
+	inject func()        // breaks the dependency
+	health func() string // what the operator sees
+	cause  string        // a regular expression that health must match during the fault, and only then
+	repair func()        // mends or replaces the dependency, and restarts no server that depends on it
+}
+
+// The rows run one after the other, since some change the environment or the machine's resolver.
+func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
+	testkit.NeedRoot(t)
+	for _, row := range table {
+		t.Run(row.name, func(t *testing.T) { row.start(t).check(t) })
+	}
+}
+
+// check injects the fault and repairs it. The servers must name the cause, and then work again, each within the limit.
+func (f fault) check(t *testing.T) {
+	cause := regexp.MustCompile(f.cause)
+	healthy := func() error {
+		if err := f.works(); err != nil {
+			return err
+		}
+		if report := f.health(); cause.MatchString(report) {
+			return fmt.Errorf("without the fault, health says %q", report)
+		}
+		return nil
+	}
+	testkit.Until(t, healthy)
+
+	f.inject()
+	began := time.Now()
+	var report string
+	testkit.Within(t, reactionLimit, func() error {
+		report = f.health()
+		if !cause.MatchString(report) {
+			return fmt.Errorf("health says %q: expected %q", report, f.cause)
+		}
+		return nil
+	})
+	t.Logf("named after %.1f s: %s", time.Since(began).Seconds(), report)
+
+	f.repair()
+	began = time.Now()
+	testkit.Within(t, reactionLimit, healthy)
+	t.Logf("works after %.1f s", time.Since(began).Seconds())
+}

@@ -1,0 +1,216 @@
+//go:build linux
+
+package distance
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+const (
+	// RoundTrip is the distance between continents.
+	RoundTrip = 300 * time.Millisecond
+
+	// WriteRate is the writes a second of a busy country.
+	WriteRate = 3
+
+	// QuietTime outlasts a resolver's idle connections, its cached answers and its check of the root zone.
+	QuietTime = 65 * time.Second
+)
+
+// Config describes a world.
+type Config struct {
+	RegistryProgram string   // the dcann of the nodes, the cosigners and the board
+	UserProgram     string   // the dcann at all other sites
+	Line            Line     // between all sites, at first
+	Seed            uint64   // decides which packets are lost
+	Nodes           int      // of the first country; the others have one
+	Users           []string // the names of the sites besides those of the countries and the board
+}
+
+// A World has the countries xa, xb and xc in a root zone. Each checkpoint needs the witnesses of both other countries, and
+// the board's auditor. All servers have their default settings, and speak TLS with other sites.
+//
+// In this package, a method that returns no error calls Must.
+type World struct {
+	Countries []*Country
+
+	config Config
+	ctx    context.Context
+	fail   context.CancelCauseFunc
+	work   sync.WaitGroup
+	dir    string
+	sites  []*Site
+	router router
+
+	resolvers atomic.Int32 // how many were started
+
+	mu      sync.Mutex
+	servers []*Server
+}
+
+// Run founds a world, calls play, and ends all that was started. Its error is the first one that was given to Must.
+// After an error, the directory with all logs and data stays.
+func Run(ctx context.Context, config Config, play func(*World)) (err error) {
+	w := &World{config: config}
+	if w.dir, err = os.MkdirTemp("", "dcann-distance."); err != nil {
+		return err
+	}
+	w.ctx, w.fail = context.WithCancelCause(ctx)
+	defer w.fail(nil)
+
+	w.work.Go(func() {
+		w.connect(append([]string{"xa", "xb", "xc", "board"}, config.Users...))
+		w.found()
+		play(w)
+	})
+	w.work.Wait()
+
+	var logs string
+	for _, server := range w.servers {
+		logs += server.lastLines()
+	}
+	for _, server := range w.servers {
+		server.kill()
+	}
+	for _, site := range w.sites {
+		site.close()
+	}
+	w.router.running.Wait()
+
+	if w.ctx.Err() != nil {
+		load, _ := os.ReadFile("/proc/loadavg") // on an overloaded machine, the servers miss their deadlines
+		return fmt.Errorf("%w\n\nThe machine's load: %sThe ends of the logs in %s:\n%s", context.Cause(w.ctx), load, w.dir, logs)
+	}
+	return os.RemoveAll(w.dir)
+}
+
+// connect creates the sites, and the network between them.
+func (w *World) connect(names []string) {
+	hosts := "127.0.0.1 localhost\n"
+	for i, name := range names {
+		site := &Site{world: w, name: name, address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}), program: w.config.RegistryProgram}
+		if slices.Contains(w.config.Users, name) {
+			site.program = w.config.UserProgram
+		}
+		w.sites = append(w.sites, site)
+		hosts += fmt.Sprintln(site.address, site.host())
+	}
+	w.WriteFile("hosts", hosts)
+
+	config := &tls.Config{RootCAs: w.writeCertificate()}
+	for _, site := range w.sites {
+		w.Must(site.open(config))
+	}
+	w.SetCongestionControl(CUBIC)
+	w.router.start(w.sites, w.config.Line, w.config.Seed)
+}
+
+// tlsFlags give a server the files of writeCertificate.
+const tlsFlags = " --tls-cert tls-cert.pem --tls-key tls-key.pem"
+
+// writeCertificate writes one self-signed certificate for all sites, and returns a pool with it.
+func (w *World) writeCertificate() *x509.CertPool {
+	template := &x509.Certificate{
+		NotBefore:   time.Now().Add(-time.Hour),
+		NotAfter:    time.Now().AddDate(1, 0, 0),
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	}
+	for _, site := range w.sites {
+		template.DNSNames = append(template.DNSNames, site.host())
+	}
+
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	w.Must(err)
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	w.Must(err)
+	w.WriteFile("tls-key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
+
+	der, err = x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	w.Must(err)
+	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	w.WriteFile("tls-cert.pem", string(certificate))
+
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(certificate)
+	return pool
+}
+
+// Site returns the site of a name. It panics for an unknown one.
+func (w *World) Site(name string) *Site {
+	return w.sites[slices.IndexFunc(w.sites, func(s *Site) bool { return s.name == name })]
+}
+
+// Must ends the run and the calling goroutine after an error, or if the run has ended.
+func (w *World) Must(err error) {
+	if err != nil || w.ctx.Err() != nil {
+		w.fail(err)
+		runtime.Goexit()
+	}
+}
+
+// Sleep lets time pass.
+func (w *World) Sleep(d time.Duration) {
+	timeutil.Sleep(w.ctx, d)
+	w.Must(nil)
+}
+
+// Await repeats try until it succeeds. Everything here takes round trips, so faster polling would only cost processor time.
+func (w *World) Await(what string, try func() error) {
+	const pause = 100 * time.Millisecond
+	end := time.Now().Add(3 * time.Minute)
+	for err := try(); err != nil; err = try() {
+		if time.Now().After(end) {
+			w.Must(fmt.Errorf("wait for %s: %w", what, err))
+		}
+		w.Sleep(pause)
+	}
+}
+
+// Parallel calls do for 0 to count-1, each in a goroutine of its own, and waits for all.
+func (w *World) Parallel(count int, do func(i int)) {
+	var calls sync.WaitGroup
+	for i := range count {
+		calls.Go(func() { do(i) })
+	}
+	calls.Wait()
+	w.Must(nil)
+}
+
+// AtRate is like Parallel, but starts so many calls a second, whether or not the earlier ones have ended.
+func (w *World) AtRate(perSecond, count int, do func(i int)) {
+	w.Parallel(count, func(i int) {
+		w.Sleep(time.Duration(i) * time.Second / time.Duration(perSecond))
+		do(i)
+	})
+}
+
+// WriteFile writes a file in the directory where all commands run.
+func (w *World) WriteFile(name, text string) {
+	w.Must(os.WriteFile(w.path(name), []byte(text), 0o600))
+}
+
+func (w *World) readFile(name string) string {
+	text, err := os.ReadFile(w.path(name))
+	w.Must(err)
+	return string(text)
+}
+
+func (w *World) path(name string) string { return filepath.Join(w.dir, name) }

@@ -1,0 +1,130 @@
+//go:build e2e
+
+package interop
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// TestInterop runs independent programs for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI against a
+// real node. None of them was written for this registry. The scripts that drive them are in scripts/interop, and
+// need Node.js and npm. The test installs their packages, from the network.
+func TestInterop(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	modules := installModules(t)
+
+	// tuf.mjs checks the root zone, and needs no node.
+	t.Log(e2e.Run(t, modules, nil, "node", "tuf.mjs", proc.Binary(t)))
+	url, data := e2e.StartNode(t)
+
+	var made struct {
+		Provider  string
+		Passports []struct{ ID, Alg, VersionID string }
+	}
+
+	out := e2e.Run(t, "scripts/interop", nil, "node", "opmaker.mjs", url)
+	if err := json.Unmarshal([]byte(out), &made); err != nil {
+		t.Fatalf("opmaker.mjs printed %q: %v", out, err)
+	}
+	if len(made.Passports) != 2 {
+		t.Fatalf("opmaker.mjs made %d passports, want one per algorithm", len(made.Passports))
+	}
+
+	// The registry shows the endpoint of an active provider only. The clients below need it to see services.
+	e2e.Run(t, "", nil, proc.Binary(t), "--registry", url, "org", "status",
+		"--accreditation-key", filepath.Join(data, "accreditation.pem"), "--status", "active", made.Provider)
+	ids := []string{made.Provider}
+	for _, p := range made.Passports {
+		ids = append(ids, p.ID)
+	}
+	t.Log(e2e.Run(t, modules, nil, "node", append([]string{"peers.mjs", url}, ids...)...))
+}
+
+// TestTessera lets the client and the fsck of transparency-dev/tessera check what a real node publishes. The
+// program that drives them is a module of its own, so that the registry does not depend on theirs.
+func TestTessera(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	tessera := filepath.Join(dir, "tessera")
+	ids := filepath.Join(dir, "ids")
+	e2e.Run(t, "scripts/e2e/interop/tessera", nil, "go", "build", "-o", tessera)
+	checkWitnessCosignsTessera(t, tessera)
+
+	url, data := e2e.StartNode(t)
+	dcann := func(args ...string) string {
+		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
+	}
+
+	// Tessera checks the log before and after 700 new passports. The second run also gets the first checkpoint.
+	key := strings.Fields(dcann("trust"))[1]
+	first := e2e.Run(t, "", nil, tessera, url, key)
+
+	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
+	made, err := os.ReadFile(ids)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dcann("prove", strings.Fields(string(made))[0]) // waits until all is published
+	last := e2e.Run(t, "", nil, tessera, url, key, first)
+	if size, _ := strconv.Atoi(strings.Fields(last)[1]); size < 700 {
+		t.Errorf("tessera has checked this checkpoint, want one with at least 700 entries:\n%s", last)
+	}
+}
+
+// installModules returns a copy of scripts/interop with the packages that it needs. All tests share it.
+func installModules(t *testing.T) string {
+	t.Helper()
+	dir, err := installedModules()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+var installedModules = sync.OnceValues(func() (string, error) {
+	const install = `mkdir "$1"
+		tar -C scripts/interop -cf - --exclude node_modules . | tar -C "$1" -xf -
+		cp -R registry/client/js/. "$1/client"
+		ln -s "$PWD/apps/importer" "$1/importer"
+		cd "$1"
+		npm ci --prefer-offline --no-audit --no-fund --loglevel=error`
+	ctx, cancel := context.WithTimeout(context.Background(), e2e.Timeout)
+	defer cancel()
+	dir := filepath.Join(e2e.SharedDir(), "interop")
+	_, err := proc.Check(ctx, e2e.Command("", nil, "bash", "-euo", "pipefail", "-c", install, "bash", dir))
+	return dir, err
+})
+
+// TestInteropShapes validates the shapes' test vectors against their schemas with ajv.
+func TestInteropShapes(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	shapes, err := filepath.Abs("registry/shape")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(e2e.Run(t, installModules(t), nil, "node", "shapes.mjs", shapes))
+}
+
+// TestInteropImport checks the import's readers against papaparse, saxes and zip.js, and its records against ajv.
+func TestInteropImport(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	schemas, err := filepath.Abs("registry/shape/schemas")
+	if err != nil {
+		t.Fatal(err)
+	}
+	e2e.Run(t, installModules(t), nil, "node", "import.mjs", schemas)
+}

@@ -1,0 +1,128 @@
+//go:build e2e
+
+package javascript
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// TestJavaScriptClientAtAGate lets the package be a holder and a company at a real gate.
+func TestJavaScriptClientAtAGate(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	w := gatetest.New(t)
+	vault := w.Vault(nil)
+
+	// This server plays a bad gate: it never answers at /silent, and redirects all other requests.
+	faulty := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/silent") {
+			<-r.Context().Done()
+		}
+		http.Redirect(response, r, vault.URL+".well-known/oauth-authorization-server", http.StatusFound)
+	}))
+	defer faulty.Close()
+	e2e.Run(t, "registry/client/js/test", nil, "node", "gate.mjs", gateFixtureJSON(t, w, vault, faulty.URL))
+}
+
+// TestJavaScriptClientResumesDownloads fetches files from a real gate over a line that breaks.
+func TestJavaScriptClientResumesDownloads(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	w := gatetest.New(t)
+	vault := w.Vault(func(c *gate.Config) {
+		c.Limits = gate.DefaultLimits()
+		c.Limits.RequestsPerSecond = -1 // no limit
+	})
+	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateFixtureJSON(t, w, vault, ""), t.TempDir())
+}
+
+// TestJavaScriptClientBehindAProxy injects each proxy fault into each request of each client method, in front of a real gate and a
+// real node. The script controls the faults through the routes below /proxy/.
+func TestJavaScriptClientBehindAProxy(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	w := gatetest.New(t)
+	vault := w.Vault(func(c *gate.Config) {
+		c.Limits = gate.DefaultLimits()
+		c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1 // no limits
+	})
+
+	var proxy faultproxy.Proxy
+	vault.Serve(proxy.Handler(vault.Gate))
+	node, _ := e2e.StartNode(t)
+	front := http.NewServeMux()
+	front.Handle("/", proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node)))))
+	front.HandleFunc("/proxy/faults", func(response http.ResponseWriter, _ *http.Request) {
+		_ = json.MarshalWrite(response, faultproxy.Faults)
+	})
+	front.HandleFunc("/proxy/set/{fault}/{skip}", func(response http.ResponseWriter, r *http.Request) {
+		proxy.Set(faultproxy.Rule{Fault: faultproxy.Named(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
+		_ = json.MarshalWrite(response, true)
+	})
+
+	front.HandleFunc("/proxy/clear", func(response http.ResponseWriter, _ *http.Request) {
+		_, hit := proxy.Clear()
+		_ = json.MarshalWrite(response, hit)
+	})
+
+	server := httptest.NewServer(front)
+	defer server.Close()
+	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateFixtureJSON(t, w, vault, server.URL)))
+}
+
+// gateFixtureJSON makes a holder with a place at the vault, and a company's request. It describes them in JSON. faulty is
+// the URL of a misbehaving server, or "" if the script needs none.
+func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
+	shop := w.Company(nil)
+	alice := w.Passport()
+	alice.AddStrand(vault, "purchases", registry.Granted, gatetest.Purchases)
+
+	ask := grant.Ask{
+		Life:        30,
+		RedirectURI: "https://shop.example/",
+		State:       "s",
+		Nonce:       "n",
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read, grant.Append},
+			Class:   []string{gatetest.Purchases},
+			Purpose: gatetest.Purpose,
+		},
+	}
+
+	var signers []map[string]any
+	for _, s := range []grant.Signer{alice.Auth, alice.Grant, shop.Signer} {
+		signers = append(signers, map[string]any{
+			"id":    s.ID,
+			"keyId": s.KeyID,
+			"key":   string(rogue.Must(s.Key.(jws.PrivateKey).PEM())),
+		})
+	}
+
+	scene := rogue.Must(json.Marshal(map[string]any{
+		"vault":   rogue.Must(w.Resolver().Resolve(t.Context(), string(vault.ID))),
+		"shop":    rogue.Must(w.Resolver().Resolve(t.Context(), string(shop.ID))),
+		"link":    rogue.Must(ask.Sign(shop.Signer, w.Now(), time.Hour)).Link("https://wallet.example/"),
+		"signers": signers,
+		"faulty":  faulty,
+	}))
+	return string(scene)
+}

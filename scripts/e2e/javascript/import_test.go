@@ -1,0 +1,35 @@
+//go:build e2e
+
+package javascript
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// TestJavaScriptClientImports reads made-up exports, whole and damaged at random, and runs the command dcann-import.
+func TestJavaScriptClientImports(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	for _, name := range []string{
+		"import.mjs", "import-formats.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-accounting.mjs",
+		"import-warnings.mjs",
+	} {
+		e2e.Run(t, "apps/importer/test", nil, "node", name)
+	}
+}
+
+// TestImportsOfRandomLayouts requires that no import is silently wrong, and that records keep the IDs of an earlier release.
+func TestImportsOfRandomLayouts(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	earlier := t.TempDir()
+	archive := filepath.Join(earlier, "client.tar")
+	e2e.Run(t, ".", nil, "git", "archive", "--output", archive, "a74ec590:registry/client/js")
+	e2e.Run(t, ".", nil, "tar", "-xf", archive, "-C", earlier)
+
+	e2e.Run(t, "apps/importer/test", []string{"EARLIER_CLIENT=" + earlier}, "node", "import-law.mjs")
+}

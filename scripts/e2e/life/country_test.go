@@ -1,0 +1,262 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+const (
+	recoveryWindow = 3 * time.Second
+	memoryLimit    = 384 << 20 // the least that docs/reference/sizing.md allows
+	roundTrip      = 150 * time.Millisecond
+	oldPassports   = 2000 // made in bulk at the start, so that a copy of the state takes time
+)
+
+// country is the servers of a run. Apart from must and dcann, its methods are safe for concurrent use.
+type country struct {
+	*fleet.Fleet
+	schedule
+
+	t     *testing.T
+	ctx   context.Context // ends at the first failure
+	abort context.CancelFunc
+	began time.Time
+
+	binary    string
+	dir       string
+	line      *line       // from the voters to the replica
+	joined    atomic.Bool // whether the replica has caught up
+	cosigners []*cosigner
+	transport *http.Transport
+
+	filledIndex uint64 // the Raft index that the first node had applied when the old passports were made
+}
+
+// newCountry starts the voters, the witness and the auditor. The replica joins later.
+func newCountry(t *testing.T, periods schedule) *country {
+	c := &country{schedule: periods, t: t, binary: os.Getenv("DCANN"), transport: &http.Transport{MaxIdleConnsPerHost: 32}}
+	if c.binary == "" {
+		c.binary = proc.Binary(t)
+	}
+	c.ctx, c.abort = context.WithCancel(t.Context())
+	c.began = time.Now()
+	c.makeDir()
+
+	c.cosigners = []*cosigner{newCosigner(c, "witness"), newCosigner(c, "audit")}
+	c.makeFleet()
+	for _, n := range c.VoterNodes() {
+		c.must(n.Start())
+	}
+	for _, s := range c.cosigners {
+		s.start(c)
+	}
+	for _, n := range c.VoterNodes() {
+		c.must(c.awaitReady(n))
+	}
+
+	c.dcann("bench", "fill", "--registry", c.Nodes()[0].URL(), "-n", strconv.Itoa(oldPassports), "--conns", "1", "--ids", "ids")
+	applied, err := c.metric(c.Nodes()[0], "dcann_raft_applied_index")
+	c.must(err)
+	c.filledIndex = uint64(applied)
+
+	c.logf("the country is founded, with the seed %d", *seed)
+	return c
+}
+
+// makeDir makes the run's directory, which stays after a failure.
+func (c *country) makeDir() {
+	dir, err := os.MkdirTemp("", "dcann-life.")
+	c.must(err)
+	c.dir = dir
+
+	c.t.Cleanup(func() {
+		if c.t.Failed() {
+			c.t.Logf("the seed was %d; the nodes' logs and data are in %s", *seed, dir)
+		} else if err := os.RemoveAll(dir); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
+// makeFleet configures the nodes, and puts the slow link in front of the replica. It starts none of them.
+func (c *country) makeFleet() {
+	witnesses := c.path("witnesses.txt")
+	c.must(os.WriteFile(witnesses, []byte(quorumOf(c.cosigners)), 0o600))
+
+	var err error
+	c.Fleet, err = fleet.New(c.ctx, fleet.Config{
+		Binary:      c.binary,
+		Dir:         c.dir,
+		MemoryBytes: memoryLimit,
+		Log:         slog.New(slog.NewTextHandler(c.t.Output(), nil)),
+		Init: []string{
+			"--recovery-window", recoveryWindow.String(),
+			"--witnesses", witnesses,
+			"--set", "data=" + c.path("{node}/data"),
+			"--set", "election-timeout=" + (10 * roundTrip).String(),
+			"--set", "scrub-every=" + c.scrubEvery.String(),
+		},
+		// A release that lacks a setting ignores its variable. The size of the log is the default, so only erasure cuts it.
+		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
+	})
+	c.must(err)
+	c.t.Cleanup(func() {
+		if err := c.Close(); err != nil {
+			c.t.Error(err)
+		}
+	})
+
+	replica := c.Replica()
+	farEnd := testkit.Address(c.t)
+	replica.Env = []string{"DCANN_NODE_LISTEN=" + farEnd, "DCANN_NODE_ADDRESS=" + replica.Address}
+	c.line = newLine(c.t, replica.Address, farEnd, roundTrip/2)
+}
+
+func (c *country) path(name string) string { return filepath.Join(c.dir, name) }
+
+func (c *country) trustFile() string { return filepath.Join(c.InitDir(), "trust.txt") }
+
+func (c *country) logf(format string, args ...any) {
+	fmt.Fprintf(c.t.Output(), "%s  %s\n", time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
+}
+
+// check ends the run if err is not nil. Only the first error is reported, since it causes others.
+func (c *country) check(err error) {
+	c.t.Helper()
+	if err != nil && c.ctx.Err() == nil {
+		c.abort()
+		c.t.Errorf("%s  %v", time.Now().Format(time.TimeOnly), err)
+	}
+}
+
+// must is check for the test's goroutine, which it stops if the run has failed.
+func (c *country) must(err error) {
+	c.t.Helper()
+	c.check(err)
+	if c.t.Failed() {
+		c.t.FailNow()
+	}
+}
+
+// command returns a command of dcann that runs in the run's directory.
+func (c *country) command(args ...string) *exec.Cmd {
+	cmd := exec.Command(c.binary, args...)
+	cmd.Dir = c.dir
+	return cmd
+}
+
+// dcann runs a command that must succeed, and returns its output.
+func (c *country) dcann(args ...string) string {
+	c.t.Helper()
+	return strings.TrimSpace(proc.Output(c.t, c.command(args...)))
+}
+
+// await repeats try until it succeeds. Its time limit only ends a hang.
+func (c *country) await(try func() error) error { return poll(c.ctx, testkit.Patience, try) }
+
+func (c *country) awaitReady(n *fleet.Node) error {
+	return c.await(testkit.Condition(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
+}
+
+// awaitLeader asks the voters in turn. Fleet.Leader expects frozen nodes, so it gives up too soon for a busy machine.
+func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
+	err = c.await(testkit.Condition("a leader", func() bool {
+		for _, n := range c.VoterNodes() {
+			overview, err := n.Overview(c.ctx)
+			if err == nil && overview.Leader == n.Name {
+				leader = n
+				term = overview.Term
+				return true
+			}
+		}
+		return false
+	}))
+	return leader, term, err
+}
+
+// client returns a client that tries these nodes in their order.
+func (c *country) client(nodes ...*fleet.Node) (*client.Client, error) {
+	return client.New(registryFlag(nodes), client.Options{Transport: c.transport, Retry: time.Minute})
+}
+
+// metric returns the first value of a node's metric.
+func (c *country) metric(n *fleet.Node, name string) (float64, error) {
+	web := http.Client{Transport: c.transport, Timeout: testkit.Patience}
+	response, err := web.Get(n.URL() + "/metrics")
+	if err != nil {
+		return 0, err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		return 0, err
+	}
+
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, name+" ") || strings.HasPrefix(line, name+"{") {
+			fields := strings.Fields(line)
+			return strconv.ParseFloat(fields[len(fields)-1], 64)
+		}
+	}
+	return 0, fmt.Errorf("%s has no metric %s", n.Name, name)
+}
+
+func urls(nodes []*fleet.Node) []string {
+	var list []string
+	for _, n := range nodes {
+		list = append(list, n.URL())
+	}
+	return list
+}
+
+// registryFlag returns the value of --registry for these nodes.
+func registryFlag(nodes []*fleet.Node) string { return strings.Join(urls(nodes), ",") }
+
+// newRandom returns the choices of one actor. They depend on the seed, and not on what others have chosen.
+func newRandom(actor string) *rand.Rand {
+	hash := fnv.New64()
+	hash.Write([]byte(actor))
+	return rand.New(rand.NewPCG(*seed, hash.Sum64()))
+}
+
+func pick[T any](random *rand.Rand, list []T) T { return list[random.IntN(len(list))] }
+
+func shuffled[T any](random *rand.Rand, list []T) []T {
+	var result []T
+	for _, i := range random.Perm(len(list)) {
+		result = append(result, list[i])
+	}
+	return result
+}
+
+// poll is testkit.Poll at a pace that adds little to the nodes' load.
+func poll(ctx context.Context, patience time.Duration, try func() error) error {
+	return testkit.Poll(ctx, patience, func() error {
+		err := try()
+		if err != nil {
+			timeutil.Sleep(ctx, 100*time.Millisecond)
+		}
+		return err
+	})
+}

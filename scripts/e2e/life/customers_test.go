@@ -1,0 +1,71 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+const customerFile = "purchases/2026.json"
+
+// customer is a holder who keeps a file in a real vault, with the wallet of one release.
+type customer struct {
+	country *country
+	name    string
+	binary  string
+	id      string
+}
+
+// startVault starts a provider's gate, and returns the provider's identifier.
+func startVault(c *country) string {
+	port := testkit.Port(c.t)
+	id := c.accreditProvider("gate", "http://localhost:"+port+"/")
+	proc.Start(c.t, e2e.Command(c.dir, clientEnv(c), c.binary,
+		"gate", "--provider", id, "--sign-key", "gate-sign.pem", "--data", "gate", "--http", "127.0.0.1:"+port, "--refresh", "1s"))
+	return id
+}
+
+func clientEnv(c *country) []string {
+	return []string{"DCANN_REGISTRY=" + registryFlag(c.VoterNodes()), "DCANN_TRUST=" + c.trustFile(), "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
+}
+
+// run repeats a command until it succeeds, because a gate takes a moment to learn of a change. wallet names the directory
+// for its state: "wallet" for the customer's own, and "company" for that of a company.
+func (u *customer) run(wallet string, args ...string) (out string) {
+	c := u.country
+	env := append(clientEnv(c), "DCANN_WALLET="+c.path(u.name+"."+wallet))
+	c.must(c.await(func() (err error) {
+		out, err = proc.Check(c.ctx, e2e.Command(c.dir, env, u.binary, args...))
+		return err
+	}))
+	return strings.TrimSpace(out)
+}
+
+func (u *customer) content() string { return fmt.Sprintf(`{"customer":%q}`, u.name) }
+
+// signUp makes the customer's passport, and stores a file.
+func (u *customer) signUp(provider string) {
+	u.id = u.run("wallet", "wallet", "init", "--sheet", u.name+".sheet")
+	u.run("wallet", "vault", "add", "purchases", "--class", "PurchasesAndSpendingHabit", "--provider", provider)
+
+	file := u.country.path(u.name + ".json")
+	u.country.must(os.WriteFile(file, []byte(u.content()), 0o600))
+	u.run("wallet", "vault", "put", customerFile, file)
+	u.checkAccess()
+}
+
+// checkAccess has the customer read the file, and a company resolve the passport. Both remember what they have proved before.
+func (u *customer) checkAccess() {
+	u.run("company", "resolve", u.id)
+	u.run("wallet", "passport", "check")
+	if got := u.run("wallet", "vault", "get", customerFile); got != u.content() {
+		u.country.must(fmt.Errorf("the wallet of %s reads %q: expected %q", u.name, got, u.content()))
+	}
+	u.country.logf("the wallet and the resolver of %s prove her passport, and she reads her file", u.name)
+}

@@ -1,0 +1,143 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	"github.com/dcann/dcann/scripts/e2e/chaos/load"
+)
+
+// This file checks that erased keys and strands leave the nodes' files in time. A scrub is the periodic job that removes them.
+
+const pendingMetric = "dcann_erasure_oldest_pending_seconds"
+
+// usualPeriods is how many periods of scrub-every erased data may stay once the join is over. A small registry needs two.
+// The others are for slow backups and restarts, whose times do not shrink with the period.
+const usualPeriods = 6
+
+// watchDeadline searches one node after the other until ctx ends. It fails for a secret that has stayed for too long.
+func watchDeadline(ctx context.Context, c *country, all *secrets) error {
+	var longest time.Duration
+	var joining time.Time // when the join was last seen to be unfinished
+	readsRaftLog := false
+
+	nodes := c.Nodes()
+	for turn := 0; timeutil.Sleep(ctx, c.scrubEvery/3); turn++ {
+		began := time.Now()
+		if !c.joined.Load() {
+			joining = began
+		}
+		found, err := all.scanner().scan(nodes[turn%len(nodes)].DataDir())
+		if err != nil {
+			return err
+		}
+
+		for s, file := range found {
+			if filepath.Base(file) == "raft.db" {
+				readsRaftLog = true
+			}
+			if s.erased.IsZero() {
+				continue
+			}
+
+			// A slow join may delay an erasure up to erase-within. Later erasures have the tighter limit.
+			limit := c.eraseWithin
+			if s.erased.After(joining) {
+				limit = usualPeriods * c.scrubEvery
+			}
+			age := began.Sub(s.erased)
+			if age > limit {
+				return fmt.Errorf("%s has %s, %v after its erasure: expected at most %v", file, s.what, age, limit)
+			}
+			longest = max(longest, age)
+		}
+	}
+
+	// A search that never finds anything would prove nothing.
+	if !readsRaftLog {
+		return errors.New("no key or strand was ever found in a Raft log: the search lacks its encoding")
+	}
+	c.logf("erased data was seen in a file for up to %.0f s", longest.Seconds())
+	return nil
+}
+
+// checkErased runs when people have stopped. Each node must report within the deadline that no erasure waits, and that must
+// be true.
+func checkErased(c *country, all *secrets) error {
+	began := time.Now()
+	if err := applyDueErasures(c); err != nil {
+		return err
+	}
+
+	files := all.scanner()
+	for _, n := range c.Nodes() {
+		err := poll(c.ctx, c.eraseWithin-time.Since(began), func() error {
+			age, err := c.metric(n, pendingMetric)
+			if err == nil && age > 0 {
+				return fmt.Errorf("an erasure has waited for %.0f s on %s: expected none after erase-within", age, n.Name)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+
+		// A scan may miss rows that a compaction moves, so it is repeated until it has seen all that the node keeps.
+		if err := c.await(func() error { return checkFiles(c, files, n) }); err != nil {
+			return err
+		}
+	}
+
+	c.logf("no file has erased data, %.0f s after the last write", time.Since(began).Seconds())
+	return nil
+}
+
+// applyDueErasures makes a write through each node, and reads it there. The node has then dropped all strands whose recovery
+// window was over.
+func applyDueErasures(c *country) error {
+	for _, n := range c.Nodes() {
+		node, err := c.client(n)
+		if err != nil {
+			return err
+		}
+		create, err := load.NewCreate(fleet.Country)
+		if err != nil {
+			return err
+		}
+
+		if _, err := node.Submit(c.ctx, create.Bytes()); err != nil {
+			return err
+		}
+		if _, err := node.Record(c.ctx, create.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkFiles ends the run if a node has an erased secret. It returns an error if it cannot find one that was not erased.
+func checkFiles(c *country, files *scanner, n *fleet.Node) error {
+	found, err := files.scan(n.DataDir())
+	if err != nil {
+		return err
+	}
+
+	for s, file := range found {
+		if !s.erased.IsZero() {
+			c.check(fmt.Errorf("%s reports that no erasure waits, but %s has %s, erased at %s", n.Name, file, s.what, s.erased.Format(time.TimeOnly)))
+		}
+	}
+	for _, s := range files.patterns {
+		if s.erased.IsZero() && found[s] == "" {
+			return fmt.Errorf("no file of %s has %s, which was not erased: the search lacks an encoding", n.Name, s.what)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,137 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"encoding/binary"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// oldBytes is less than the old passports take in the state.
+const oldBytes = oldPassports * 1000
+
+// joinSlowly joins the replica over a link so slow that the voters scrub while it copies their state.
+func (o *operator) joinSlowly() error {
+	if err := o.awaitTruncatedLogs(); err != nil {
+		return err
+	}
+	o.line.rate.Store(int64(oldBytes / o.copyTime.Seconds()))
+	defer o.line.rate.Store(0)
+
+	began := time.Now()
+	replica := o.Replica()
+	if err := o.join(replica); err != nil {
+		return err
+	}
+	defer o.sender.Store(nil)
+	if err := o.disturbCopy(); err != nil {
+		return err
+	}
+
+	installed := func() bool { return copiesOf(replica) > 0 }
+	if err := o.await(testkit.Condition("the replica logs that it has installed a copy", installed)); err != nil {
+		return err
+	}
+	if err := o.awaitReady(replica); err != nil {
+		return err
+	}
+
+	o.logf("the replica has joined in %.0f s", time.Since(began).Seconds())
+	o.joined.Store(true)
+	return nil
+}
+
+// disturbCopy stalls the line after a quarter of the copy, and changes the leader after a half.
+func (o *operator) disturbCopy() error {
+	sender, _, err := o.awaitLeader()
+	if err != nil {
+		return err
+	}
+	o.sender.Store(sender)
+
+	if err := o.awaitCarried(oldBytes / 4); err != nil {
+		return err
+	}
+	o.logf("the copy is under way; the line stands still for %v", o.stall)
+	resume := o.line.stall()
+	timeutil.Sleep(o.ctx, o.stall)
+	resume()
+
+	if err := o.awaitCarried(oldBytes / 2); err != nil {
+		return err
+	}
+	resume = o.line.stall() // so that the copy cannot end first
+	defer resume()
+
+	sent, err := o.metric(sender, "dcann_raft_states_sent_total")
+	if err != nil {
+		return err
+	}
+	if int(sent) > o.allowedInAll() { // the metric also counts copies for voters that were away for too long
+		return fmt.Errorf("%s has begun %.0f copies of its state: expected 1 for the join", sender.Name, sent)
+	}
+	o.logf("%s hands the leadership over, in the middle of its copy", sender.Name)
+	return o.transferLeadership(newRandom("join"))
+}
+
+// awaitCarried waits until the link to the replica has carried more than so many bytes.
+func (o *operator) awaitCarried(bytes int64) error {
+	return o.await(testkit.Condition("the copy goes on", func() bool { return o.line.carried.Load() > bytes }))
+}
+
+// awaitTruncatedLogs waits until scrubs have cut the old passports from each voter's Raft log, so that a join needs a copy.
+func (o *operator) awaitTruncatedLogs() error {
+	for _, n := range o.VoterNodes() {
+		err := poll(o.ctx, o.eraseWithin, func() error {
+			index, err := scrubbedIndex(n)
+			if err == nil && index < o.filledIndex {
+				return fmt.Errorf("%s has scrubbed its Raft log up to entry %d: expected at least %d", n.Name, index, o.filledIndex)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scrubbedIndex returns the index up to which a scrub has removed a node's Raft entries. The metric of the log's size does
+// not tell: after a restart, it is estimated from the size of the file.
+func scrubbedIndex(n *fleet.Node) (uint64, error) {
+	file, err := os.Open(filepath.Join(n.DataDir(), "raft", "scrubbed"))
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+
+	var index uint64
+	err = binary.Read(file, binary.BigEndian, &index)
+	return index, err
+}
+
+// join starts a node, and makes it a member.
+func (o *operator) join(n *fleet.Node) error {
+	if err := n.Start(); err != nil {
+		return err
+	}
+
+	args := []string{n.Name + "=" + n.Address}
+	if n.Replica {
+		args = append(args, "--replica")
+	}
+	return o.await(func() error {
+		leader, _, err := o.awaitLeader()
+		if err == nil {
+			_, err = o.NodeCommand(o.ctx, leader, "join", args...)
+		}
+		return err
+	})
+}

@@ -1,0 +1,159 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	"github.com/dcann/dcann/scripts/e2e/chaos/load"
+)
+
+// This file has what goes wrong with the backups before the disaster.
+
+const (
+	backupMetric  = "dcann_backup_last_success_timestamp_seconds"
+	changesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
+
+	// multipartPassports take more than the first part of an upload, which has 8 MiB.
+	multipartPassports = 9000
+)
+
+// lastSuccess is the times of a node's last backup and last change file, as its metrics show them.
+type lastSuccess struct{ backup, changes float64 }
+
+func (a *archive) lastSuccessOf(n *fleet.Node) lastSuccess {
+	backup, err := a.metric(n, backupMetric)
+	a.must(err)
+	changes, err := a.metric(n, changesMetric)
+	a.must(err)
+	return lastSuccess{backup, changes}
+}
+
+// loseBucket cuts the nodes off from the bucket until they have scrubbed. Writes must go on, and the metrics must stand still.
+// Afterwards the timers must catch up without help.
+func (a *archive) loseBucket(people *people) {
+	began := time.Now()
+	a.bucketLine.down.Store(true)
+	a.awaitFailedRuns() // a run that was connected already may still succeed
+
+	before := map[*fleet.Node]lastSuccess{}
+	for _, n := range a.VoterNodes() {
+		before[n] = a.lastSuccessOf(n)
+	}
+	stories := len(people.all())
+
+	if n := a.Nodes()[0]; a.save(n) == nil {
+		a.must(fmt.Errorf("a backup of %s succeeds while the bucket is down", n.Name))
+	}
+	a.must(a.awaitScrubs())
+	a.awaitFailedRuns()
+	a.must(a.await(testkit.Condition("writes go on without the bucket", func() bool { return len(people.all()) > stories+20 })))
+
+	for n, want := range before {
+		if got := a.lastSuccessOf(n); got != want {
+			a.must(fmt.Errorf("the metrics of %s are %+v while the bucket is down: expected %+v", n.Name, got, want))
+		}
+	}
+	a.logf("the bucket was down for %.0f s, in which %d stories ended", time.Since(began).Seconds(), len(people.all())-stories)
+
+	a.bucketLine.down.Store(false)
+	for n, old := range before {
+		caughtUp := func() bool { return a.lastSuccessOf(n).changes > old.changes }
+		a.must(a.await(testkit.Condition("the timer of "+n.Name+" catches up", caughtUp)))
+	}
+	a.logf("the timers have caught up, and there are %d full backups", len(a.fullBackups()))
+}
+
+// awaitFailedRuns waits until each timer has had another failed run.
+func (a *archive) awaitFailedRuns() {
+	before := map[*fleet.Node]int64{}
+	for n, timer := range a.timers {
+		before[n] = timer.failures.Load()
+	}
+
+	for n, timer := range a.timers {
+		failed := func() bool { return timer.failures.Load() > before[n] }
+		a.must(a.await(testkit.Condition("the timer of "+n.Name+" fails", failed)))
+	}
+}
+
+// killUpload lets the country grow until a backup has several parts, and kills a backup while it sends them over a thin line.
+func (a *archive) killUpload() {
+	const rate = 64 << 10 // the first part would take two minutes
+
+	n := a.Nodes()[0]
+	a.dcann("bench", "fill", "--registry", n.URL(), "-n", strconv.Itoa(multipartPassports), "--conns", "1", "--ids", "ids")
+	before := a.lastSuccessOf(n).backup
+
+	thin, endpoint := a.bucket.newLine()
+	thin.rate.Store(rate)
+	cmd := a.command("backup", "--config", n.ConfigFile(), "--keep", "1")
+	cmd.Env = append(os.Environ(), "DCANN_BACKUP_ENDPOINT="+endpoint)
+	backup := proc.Start(a.t, cmd)
+
+	a.must(backup.Await(a.ctx, testkit.Condition("the upload is under way", func() bool { return thin.carried.Load() > 2*rate })))
+	if code := backup.Stop(os.Kill); code != -1 {
+		a.must(fmt.Errorf("the backup has ended with code %d before it was killed", code))
+	}
+	thin.rate.Store(0)
+
+	var unfinished []string
+	a.must(a.await(testkit.Condition("the bucket has one unfinished upload", func() bool { // a timer may be uploading too
+		unfinished = a.bucket.unfinishedUploads()
+		return len(unfinished) == 1
+	})))
+	if slices.Contains(a.fullBackups(), unfinished[0]) {
+		a.must(fmt.Errorf("the killed upload %s is listed as a backup", unfinished[0]))
+	}
+	if after := a.lastSuccessOf(n).backup; after != before {
+		a.must(fmt.Errorf("%s of %s is %.0f after a killed upload: expected %.0f", backupMetric, n.Name, after, before))
+	}
+	a.logf("the upload of %s was killed", unfinished[0])
+}
+
+// drill is a single node that was restored for practice, and has kept production's settings for backups.
+type drill struct {
+	*archive
+	url string
+}
+
+const drillConfig = "drill.yaml"
+
+// startDrill restores a node while production goes on. The bucket has one timeline so far, so the keys are all that it needs.
+func (a *archive) startDrill() *drill {
+	address := testkit.Address(a.t)
+	settings := fmt.Sprintf("country: %s\ndata: drill\nhttp: %s\n%s", fleet.Country, address, a.settings)
+	a.must(os.WriteFile(a.path(drillConfig), []byte(settings), 0o600))
+
+	a.dcann("restore", "--config", drillConfig, "--identity", identityFile, "--trust", a.trustFile())
+	proc.Start(a.t, a.command("serve", "--config", drillConfig))
+
+	d := &drill{archive: a, url: "http://" + address}
+	d.backUp()
+	return d
+}
+
+// backUp stores a backup of the drill, and a change file with a passport that production lacks.
+func (d *drill) backUp() {
+	d.must(d.await(func() error { // the node may still be starting
+		_, err := proc.Check(d.ctx, d.command("backup", "--config", drillConfig, "--keep", "1"))
+		return err
+	}))
+
+	node, err := client.New(d.url, client.Options{Transport: d.transport, Retry: time.Minute})
+	d.must(err)
+	create, err := load.NewCreate(fleet.Country)
+	d.must(err)
+	_, err = node.Submit(d.ctx, create.Bytes())
+	d.must(err)
+
+	d.logf("a drill has written a backup, and %s", d.dcann("backup", "--config", drillConfig, "--changes"))
+}

@@ -1,0 +1,122 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// arrivalInterval gives about eight writes a second. The load is so low that it causes no fault on a busy machine.
+const arrivalInterval = 500 * time.Millisecond
+
+// people are the holders and their provider. They are safe for concurrent use.
+type people struct {
+	country     *country
+	provider    registry.ID
+	providerKey jws.PrivateKey
+	secrets     *secrets
+
+	mu       sync.Mutex
+	finished []*person      // whose story is over, so that their fields change no more
+	played   map[string]int // by the story's name
+	writes   int
+	slowest  time.Duration // of a write, with its retries
+}
+
+// accreditProvider registers a provider, whose sign key is the file NAME-sign.pem. It returns the identifier.
+func (c *country) accreditProvider(name, endpoint string) string {
+	nodes := registryFlag(c.VoterNodes())
+	c.dcann("key", "new", "--out", name+".pem")
+	c.dcann("key", "new", "--out", name+"-sign.pem")
+
+	id := c.dcann("org", "create", "--registry", nodes, "--retry", "1m", "--rotation", name+".pem", "--sign-key", name+"-sign.pem",
+		"--name", "Life "+name, "--role", "provider", "--endpoint", endpoint)
+	c.dcann("org", "status", "--registry", nodes, "--retry", "1m",
+		"--accreditation-key", filepath.Join(c.InitDir(), "accreditation.pem"), "--status", "active", id)
+	return id
+}
+
+func newPeople(c *country) *people {
+	id := c.accreditProvider("provider", "https://vault.example/")
+	key, err := wallet.ReadKey(c.path("provider-sign.pem"))
+	c.must(err)
+	return &people{country: c, provider: registry.ID(id), providerKey: key, secrets: newSecrets(), played: map[string]int{}}
+}
+
+// arrive signs up new holders one by one until ctx ends, and waits for the end of their stories.
+func (p *people) arrive(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+
+	random := newRandom("people")
+	names := slices.Sorted(maps.Keys(stories))
+	for timeutil.Sleep(ctx, arrivalInterval) {
+		story := pick(random, names)
+		delay := time.Duration(random.Int64N(int64(p.country.scrubEvery)))
+		holder, err := newPerson(p, shuffled(random, p.country.Nodes()))
+		if err != nil {
+			p.country.check(err)
+			return
+		}
+
+		running.Go(func() {
+			err := holder.signUp()
+			if err == nil {
+				timeutil.Sleep(ctx, delay) // so that some records are in tables by then, and others only in the Raft log
+				err = stories[story](holder)
+			}
+			p.finish(holder, story, err)
+		})
+	}
+}
+
+// finish records the end of a holder's story. An error fails the run.
+func (p *people) finish(holder *person, story string, err error) {
+	if err != nil {
+		p.country.check(fmt.Errorf("the story %q of %s: %w", story, holder.id, err))
+		return
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.finished = append(p.finished, holder)
+	if !holder.recoveredTooLate {
+		p.played[story]++
+	}
+}
+
+func (p *people) countWrite(took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.writes++
+	p.slowest = max(p.slowest, took)
+}
+
+// all returns the holders whose stories are over.
+func (p *people) all() []*person {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clip(p.finished)
+}
+
+// checkStories fails a run in which a story was never played to its end.
+func (p *people) checkStories() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.country.logf("%d writes were acknowledged, the slowest after %.1f s; stories: %v", p.writes, p.slowest.Seconds(), p.played)
+	if len(p.played) < len(stories) {
+		return fmt.Errorf("%d kinds of stories were played: expected %d", len(p.played), len(stories))
+	}
+	return nil
+}

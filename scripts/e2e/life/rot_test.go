@@ -1,0 +1,128 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// throttleFor is longer than the S3 client would try by itself.
+const throttleFor = 6 * time.Second
+
+// badBucket answers as a service does for rotten objects, and under load.
+type badBucket struct {
+	rotten []string // the names of objects
+
+	mu             sync.Mutex
+	throttledUntil time.Time // it begins with the first download of another backup
+	throttled      int
+}
+
+func (b *badBucket) serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	name := path.Base(r.URL.Path)
+	switch {
+	case slices.Contains(b.rotten, name):
+		storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable")
+	case b.throttles(name):
+		storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
+	default:
+		next.ServeHTTP(w, r)
+	}
+}
+
+func (b *badBucket) throttles(name string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if b.throttledUntil.IsZero() && strings.Contains(name, ".backup") {
+		b.throttledUntil = time.Now().Add(throttleFor)
+	}
+	if time.Now().After(b.throttledUntil) {
+		return false
+	}
+	b.throttled++
+	return true
+}
+
+// restoreThroughFaults restores a voter with the manual's command, which has no --retry. The chosen full backup is unreadable,
+// and so is a change file that the restore then chooses. The bucket also throttles for a while.
+func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
+	proxy := storagetest.NewProxy(a.t, "http://"+a.bucket.address)
+	restore := func(args ...string) proc.Result {
+		cmd := a.restoreCommand(n)
+		cmd.Args = append(cmd.Args, "--timeline", a.timeline, "-o", "json")
+		cmd.Args = append(cmd.Args, args...)
+		cmd.Env = append(cmd.Environ(), "DCANN_BACKUP_ENDPOINT="+proxy.URL)
+
+		result := proc.Run(a.t, cmd)
+		a.must(result.Err())
+		return result
+	}
+
+	var plan struct{ Backup string }
+	a.must(json.Unmarshal([]byte(restore("--plan").Stdout), &plan))
+	bad := &badBucket{rotten: []string{path.Base(plan.Backup)}}
+
+	// A rehearsal shows which change files the restore reads without that backup.
+	var read sync.Map
+	proxy.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		read.Store(path.Base(r.URL.Path), true)
+		if path.Base(r.URL.Path) == bad.rotten[0] {
+			storagetest.Refuse(w, http.StatusForbidden, "InvalidObjectState", "The object is archived.")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+	restore("--rehearse", a.t.TempDir())
+	bad.rotten = append(bad.rotten, a.replaceableChangeFile(&read))
+
+	proxy.Inject(bad.serve)
+	result := restore()
+
+	var got stateVersion
+	a.must(json.Unmarshal([]byte(result.Stdout), &got))
+	bad.mu.Lock()
+	defer bad.mu.Unlock()
+	warned := strings.Contains(result.Stderr, "in place of "+plan.Backup) && strings.Contains(result.Stderr, bad.rotten[1])
+	if got != want || !warned || bad.throttled == 0 {
+		a.must(fmt.Errorf("with %q unreadable and %d requests throttled, %s has restored %+v, and says %s: expected %+v, and warnings",
+			bad.rotten, bad.throttled, n.Name, got, result.Stderr, want))
+	}
+}
+
+// replaceableChangeFile returns the oldest change file that a restore has read. The other voters have backed up its entries too.
+func (a *archive) replaceableChangeFile(read *sync.Map) string {
+	var oldest string
+	var lowest uint64
+	for key := range read.Range {
+		name := key.(string)
+		if !strings.HasPrefix(name, "changes-") {
+			continue
+		}
+
+		var after uint64
+		_, indexes, _ := strings.Cut(name, a.timeline+"-")
+		_, err := fmt.Sscanf(indexes, "%d-", &after)
+		a.must(err)
+		if oldest == "" || after < lowest {
+			oldest = name
+			lowest = after
+		}
+	}
+
+	if oldest == "" {
+		a.must(fmt.Errorf("the restore has read no change file"))
+	}
+	return oldest
+}

@@ -1,0 +1,265 @@
+//go:build e2e
+
+// Package logins_test signs in at a real connector with other people's libraries, set up as docs/apps/connector.md says.
+package logins_test
+
+import (
+	"html"
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+func TestMain(m *testing.M) {
+	defer proc.RemoveBinaries()
+	m.Run()
+}
+
+const wallet = "https://wallet.example/" // never fetched: the command line answers its links
+
+// clients has an example shop for each OpenID Connect library.
+var clients = []struct {
+	name, program, source, callback string
+	tryStolenCode                   bool // passport-openidconnect has a nonce alone, and Auth.js PKCE alone
+}{
+	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", tryStolenCode: true},
+	{name: "Auth.js", program: "node", source: "shop.mjs", callback: "/auth/callback/dcann", tryStolenCode: true},
+	{name: "better-auth", program: "node", source: "shop.mjs", callback: "/api/auth/callback/dcann"},
+	{name: "express-openid-connect", program: "node", source: "shop.mjs", callback: "/callback"},
+	{name: "go-oidc", source: "gooidc_test.go", callback: "/callback"},
+	{name: "OmniAuth", program: "ruby", source: "shop.rb", callback: "/auth/openid_connect/callback"},
+	{name: "django-allauth", program: "django-admin", source: "shop.py", callback: "/accounts/oidc/dcann/login/callback/"},
+}
+
+func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
+	_, err := os.Stat("node_modules/better-auth")
+	testkit.Need(t, "the npm packages of scripts/e2e/logins", err)
+	w := startDemo(t)
+
+	// Start a connector that allows each shop's callback.
+	issuer := localURL(t)
+	shops := map[string]string{}
+	setUp := []string{"connector", "init", "--dir", "c", "--name", "Tea Shop", "--url", issuer}
+	for _, c := range clients {
+		shops[c.name] = localURL(t)
+		setUp = append(setUp, "--redirect-uri", shops[c.name]+c.callback)
+	}
+
+	w.dcann(t, setUp...)
+	w.startServer(t, w.command("connector", "--config", "c/connector.yaml", "--api", "127.0.0.1:0"), issuer)
+	company := regexp.MustCompile(`did:\S+`).FindString(read(filepath.Join(w.dir, "c/connector.yaml")))
+	w.dcann(t, "org", "accredit", "--accreditation-key", w.vars["operator"], "--yes", company)
+	secret := strings.TrimSpace(read(filepath.Join(w.dir, "c/app.secret")))
+
+	// Create a holder with an email address. Each shop must show the passport and that address.
+	wantPage := w.dcann(t, "wallet", "init", "--sheet", "sheet") + " ada@example.org"
+	w.dcann(t, "vault", "add", "email", "--class", "EmailAddress", "--provider", w.vars["vault"])
+	rogue.Must(0, os.WriteFile(filepath.Join(w.dir, "record"), []byte(`{"id":"1","email":"ada@example.org"}`), 0o600))
+	w.dcann(t, "vault", "put", "email/email/current.ndjson", "record")
+
+	// Wait until the connector no longer warns that nobody can sign in.
+	testkit.Until(t, func() error {
+		answer, err := http.Get(issuer + "/readyz")
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		if body, _ := io.ReadAll(answer.Body); strings.Contains(string(body), "nobody can sign in") {
+			return os.ErrPermission
+		}
+		return nil
+	})
+
+	manual := read("../../../docs/apps/connector.md")
+	for _, c := range clients {
+		t.Run(c.name, func(t *testing.T) {
+			// The shop's source must contain the setting that the manual gives for its library.
+			row := regexp.MustCompile(`(?m)^\| ` + c.name + " \\| (?:nothing|`(.*?)`)").FindStringSubmatch(manual)
+			source := strings.Join(strings.Fields(read(c.source)), " ") // a setting may span lines
+			if row == nil || !strings.Contains(source, row[1]) {
+				t.Fatalf("%s lacks the line of the manual's table: %q", c.source, row)
+			}
+
+			shop := shops[c.name]
+			if c.program == "" {
+				serveGoOIDC(t, issuer, secret, shop)
+			} else {
+				program := testkit.Tool(t, c.program)
+				if c.program == "django-admin" { // the Python of its environment
+					program = filepath.Join(filepath.Dir(rogue.Must(filepath.EvalSymlinks(program))), "python")
+				}
+				cmd := exec.Command(program, c.source, c.name)
+				cmd.Env = append(os.Environ(), "ISSUER="+issuer, "SECRET="+secret, "SHOP="+shop)
+				w.startServer(t, cmd, shop)
+			}
+
+			b := newBrowser(t)
+			if page := b.open(w.login(b, shop), nil); page.body != wantPage {
+				t.Fatalf("%s shows %.2000s, want %s", page.Request.URL, page.body, wantPage)
+			}
+			if !c.tryStolenCode {
+				return
+			}
+
+			// A code from one browser's login must not work in another's.
+			thief := newBrowser(t)
+			stolen := rogue.Must(url.Parse(w.login(newBrowser(t), shop)))
+			own := rogue.Must(url.Parse(w.login(thief, shop)))
+			query := own.Query()
+			query.Set("code", stolen.Query().Get("code"))
+			own.RawQuery = query.Encode()
+			if page := thief.open(own.String(), nil); page.StatusCode == http.StatusOK && strings.Contains(page.body, "did:") {
+				t.Errorf("a stolen code signs in: %s", page.body)
+			}
+		})
+	}
+}
+
+func read(path string) string { return string(rogue.Must(os.ReadFile(path))) }
+
+func localURL(t *testing.T) string {
+	return "http://" + strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+}
+
+// demoEnv is a running demonstration, with the settings of its file env.
+type demoEnv struct {
+	binary, dir string
+	vars        map[string]string
+}
+
+func startDemo(t *testing.T) *demoEnv {
+	w := &demoEnv{proc.Binary(t), t.TempDir(), map[string]string{}}
+	env := filepath.Join(w.dir, "demo", "env")
+	demo := proc.Start(t, w.command("demo", "--no-story", "--data", filepath.Dir(env), "--http", "127.0.0.1:0"))
+	if err := demo.Await(t.Context(), func() error {
+		_, err := os.Stat(env)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, line := range regexp.MustCompile(`(\w+)='(.*)'`).FindAllStringSubmatch(read(env), -1) {
+		w.vars[line[1]] = line[2]
+	}
+	return w
+}
+
+func (w *demoEnv) command(args ...string) *exec.Cmd {
+	cmd := exec.Command(w.binary, args...)
+	cmd.Dir = w.dir
+	cmd.Env = []string{"HOME=" + w.dir}
+	for name, value := range w.vars {
+		cmd.Env = append(cmd.Env, name+"="+value)
+	}
+	return cmd
+}
+
+func (w *demoEnv) dcann(t *testing.T, args ...string) string {
+	t.Helper()
+	return strings.TrimSpace(proc.Output(t, w.command(args...)))
+}
+
+// startServer starts a server, and waits until it listens.
+func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
+	t.Helper()
+	err := proc.Start(t, cmd).Await(t.Context(), func() error {
+		conn, err := net.Dial("tcp", strings.TrimPrefix(address, "http://"))
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// login begins at a shop, submits the first form of each page, and approves in the wallet. It returns the shop's callback
+// with the code, which is not opened yet.
+func (w *demoEnv) login(b *browser, shop string) string {
+	b.Helper()
+	p := b.open(shop+"/login", nil)
+	for range 5 {
+		if to := p.Header.Get("Location"); strings.HasPrefix(to, wallet) {
+			p = b.open(w.dcann(b.T, "grant", "approve", "--yes", to), nil)
+			continue
+		} else if to != "" {
+			return to
+		}
+
+		form := regexp.MustCompile(`(?s)<form([^>]*)>(.*?)</form>`).FindStringSubmatch(p.body)
+		if form == nil {
+			break
+		}
+
+		fields := url.Values{"wallet": {wallet}}
+		for _, input := range regexp.MustCompile(`<input[^>]*>`).FindAllString(form[2], -1) {
+			fields.Add(attribute(input, "name"), attribute(input, "value"))
+		}
+		p = b.open(rogue.Must(p.Request.URL.Parse(attribute(form[1], "action"))).String(), fields)
+	}
+
+	b.Fatalf("the login stops at %s with status %d: %.2000s", p.Request.URL, p.StatusCode, p.body)
+	return ""
+}
+
+func attribute(tag, name string) string {
+	_, rest, _ := strings.Cut(tag, " "+name+`="`)
+	value, _, _ := strings.Cut(rest, `"`)
+	return html.UnescapeString(value)
+}
+
+// browser keeps cookies. It follows redirects, except to the wallet and to an address with a code.
+type browser struct {
+	*testing.T
+	client *http.Client
+}
+
+func newBrowser(t *testing.T) *browser {
+	return &browser{
+		t,
+		&http.Client{
+			Jar: rogue.Must(cookiejar.New(nil)),
+			CheckRedirect: func(r *http.Request, via []*http.Request) error {
+				if r.URL.Hostname() != "localhost" || r.URL.Query().Has("code") || len(via) > 10 {
+					return http.ErrUseLastResponse
+				}
+				return nil
+			},
+		},
+	}
+}
+
+type page struct {
+	*http.Response
+	body string
+}
+
+// open posts the form, or gets the address if that is nil.
+func (b *browser) open(address string, form url.Values) page {
+	b.Helper()
+	var answer *http.Response
+	var err error
+	if form == nil {
+		answer, err = b.client.Get(address)
+	} else {
+		answer, err = b.client.PostForm(address, form)
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer answer.Body.Close()
+	return page{answer, string(rogue.Must(io.ReadAll(answer.Body)))}
+}

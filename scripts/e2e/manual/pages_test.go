@@ -1,0 +1,249 @@
+//go:build e2e
+
+package manual
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// defaultAddress is where a node listens and a client asks, if nothing else is said.
+const defaultAddress = "127.0.0.1:7400"
+
+// quickStartLines is how much the README's commands may print, so that a reader sees all of it on one screen.
+const quickStartLines = 25
+
+// enterProject changes to a new directory that has our client and the recipes, below one that has the other npm packages.
+const enterProject = `cd "$(mktemp -d)"
+mkdir -p project/node_modules/@dcann
+ln -s "$OLDPWD/scripts/e2e/recipes/node_modules" .
+ln -s "$OLDPWD/registry/client/js" project/node_modules/@dcann/client
+cp "$OLDPWD"/docs/recipes/*.mjs project
+cd project
+`
+
+const endOfBlock = "--- end of a block"
+
+var (
+	// sourceBlock finds a Go or JavaScript file whose first line is its name.
+	sourceBlock = regexp.MustCompile("(?ms)^```(?:go|js)\n(// (\\w+\\.(?:go|mjs))\n.*?)^```$")
+
+	// npmInstall finds the sentence that sets up a Node.js project, wherever its line breaks.
+	npmInstall = regexp.MustCompile("run\\s+`npm install (jose`|\\./dcann-client)")
+
+	pageAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):[0-9]{4}\b`)
+	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
+)
+
+// TestPages types the shell blocks of each page of the manual, like a reader who copies them into a terminal:
+// in order, in one shell, from the top of the repository, with the real binary. Only the addresses differ, so
+// that the test does not meet a registry that already runs here. Each line of a sample must be printed by the
+// commands above it, in the same order. README.md in this directory says how to write a page.
+func TestPages(t *testing.T) { typePages(t, bash) }
+
+// TestGuidesInZsh is TestPages in the shell of macOS.
+func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
+
+// typedElsewhere are the pages that have a test or a suite of their own.
+var typedElsewhere = slices.Concat(e2e.ProcedurePages,
+	[]string{e2e.Upgrading, e2e.Installing, e2e.Units, e2e.Containers, e2e.FirstDay, e2e.Backups})
+
+func typePages(t *testing.T, run shell) {
+	t.Parallel()
+	typed := 0
+	for _, page := range e2e.Pages(t) {
+		text := e2e.ReadFile(t, page)
+		if page == e2e.Running {
+			text, _, _ = strings.Cut(text, e2e.Servers)
+		}
+
+		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
+			typed++
+			name := strings.TrimSuffix(filepath.Base(page), ".md")
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				if strings.Contains(text, "dcann coalition publish") {
+					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
+				}
+				printed := typePage(t, run, withFixture(t, name, withExtraCommands(t, name, text)))
+				if lines := strings.Count(printed, "\n"); page == "README.md" && lines > quickStartLines {
+					t.Errorf("the quick start prints %d lines, want at most %d:\n%s", lines, quickStartLines, printed)
+				}
+			})
+		}
+	}
+
+	if typed < 8 {
+		t.Errorf("%d pages have shell blocks, want the README and all guides", typed)
+	}
+}
+
+// No backup has the root zone, so the steps for a change must leave a copy in D.
+func TestZoneChangeReachesLaptop(t *testing.T) {
+	t.Parallel()
+	_, section, _ := strings.Cut(e2e.ReadFile(t, "docs/guides/federation.md"), "## Changing the zone")
+	section, _, _ = strings.Cut(section, "\n## ")
+	typePage(t, bash, withFixture(t, "federation", section+"\n```sh\ndiff -r /var/lib/dcann-zone-public D/zone\n```\n"))
+}
+
+// TestTrialPage types the indented lines of dcann help trial. They must print the sample file {"shoes":38}.
+func TestTrialPage(t *testing.T) {
+	t.Parallel()
+	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
+	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
+	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
+}
+
+// TestReadmeLookup follows the demo's last lines. The first link must show Alice's passport, and others a node's home page
+// and API reference. The curl command and its response must match the README. No secret may be printed.
+func TestReadmeLookup(t *testing.T) {
+	t.Parallel()
+	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
+	if shown == nil {
+		t.Fatal("README.md shows no curl command")
+	}
+
+	const commands = `cd "$(mktemp -d)"
+touch printed
+dcann demo --data demo --http 127.0.0.1:0 >> printed &
+until grep -q /v1/records/ printed; do kill -0 $!; sleep 0.2; done
+sed -n '/keeps running/,$p' printed | grep http > links
+grep -q "^Start here: look up Alice's passport" printed
+grep -q '^   shop .*needs a passkey' printed
+test "$(grep -ciE '(start|begin) here' printed)" = 1
+. demo/env
+test "$(grep -cF -e "$CONNECTOR_SECRET" -e "$CONNECTOR_WEBHOOK_SECRET" printed)" = 0
+grep -qF "$orders" printed
+curl -sf $(awk '/^   node +http/ { print $2 }' printed) > home.html
+grep -q 'DCANN registry for XZ' home.html
+curl -sf $(awk '/^   API +http/ { print $2 }' printed) > reference.html
+grep -q 'API reference' reference.html
+curl -sf $(head -n 1 links) > explorer.html
+grep -q "$alice" explorer.html
+grep -q 'Vault Two' explorer.html
+lookup=$(sed -n 2p links)
+echo '$' $lookup
+$lookup
+echo
+`
+
+	// The response is one line. The README indents it, and may omit members wherever it has white space.
+	command, response, _ := strings.Cut(shown[1], "\n")
+	response = strings.NewReplacer(`": `, `":`, "}]", "} ]").Replace(response)
+	sample := command + "\n" + strings.Join(strings.Fields(response), "…") + "\n"
+	sample = strings.ReplaceAll(sample, "127.0.0.1:…", "127.0.0.1:1")
+	sample = strings.ReplaceAll(sample, "localhost:…", "localhost:1")
+	typePage(t, bash, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
+}
+
+// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it. It returns all
+// that they print.
+func typePage(t *testing.T, run shell, text string) string {
+	t.Helper()
+	// The reader saves a source file where the page shows it.
+	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
+	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
+
+	// Join the blocks into one script, which prints a marker after each so that the output can be split again.
+	var commands strings.Builder
+	if npmInstall.MatchString(text) {
+		commands.WriteString(enterProject)
+	}
+
+	for _, b := range blocks {
+		commands.WriteString("export DCANN_REGISTRY=${DCANN_REGISTRY:-http://" + defaultAddress + "}\n")
+		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")
+	}
+
+	installed := t.TempDir() // go install must not replace the program that other tests are running
+	printed := run(t, []string{
+		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
+		"GOBIN=" + installed,
+		"TMPDIR=" + t.TempDir(),
+		"XDG_DATA_HOME=" + t.TempDir(),
+		"DCANN_PROOF_WAIT=2m",
+		"DCANN_REGISTRY=",
+	}, strings.ReplaceAll(withFreeAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
+
+	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
+		checkSample(t, blocks[i][2], output, printed)
+	}
+	return strings.ReplaceAll(printed, endOfBlock+"\n", "")
+}
+
+// withFreeAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.
+func withFreeAddresses(t *testing.T, commands string) string {
+	t.Helper()
+	commands = devNode.ReplaceAllStringFunc(commands, func(line string) string {
+		if strings.Contains(line, "--http") {
+			return line
+		}
+		return strings.Replace(line, "--dev", "--dev --http "+defaultAddress, 1)
+	})
+
+	free := map[string]string{}
+	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
+		host, port, _ := strings.Cut(address, ":")
+		named := strings.Contains(commands, "localhost:"+port) // then only the port can differ
+		if free[port] == "" && named {
+			free[port] = testkit.AddressOn(t, "127.0.0.1")
+		} else if free[port] == "" {
+			free[port] = testkit.Address(t)
+		}
+		if named {
+			return strings.Replace(free[port], "127.0.0.1", host, 1)
+		}
+		return free[port]
+	})
+}
+
+// masks hide what differs from run to run. A sample may cut a long random name after eight characters.
+var masks = []struct {
+	found *regexp.Regexp
+	shown string
+}{
+	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
+	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
+	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // how many seals come before depends on the time
+	{regexp.MustCompile(`(127(\.[0-9]+){3}|localhost):[0-9]+`), "ADDRESS"},
+}
+
+func masked(text string) string {
+	for _, m := range masks {
+		text = m.found.ReplaceAllLiteralString(text, m.shown)
+	}
+	return text
+}
+
+// checkSample checks that output has the lines of a sample in their order. Other lines may be between them.
+// What a node logs in the background may come later, and is looked for in all that was printed. … stands for
+// any text.
+func checkSample(t *testing.T, sample, output, printed string) {
+	t.Helper()
+	rest := masked(output)
+	for line := range strings.Lines(sample) {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(masked(line))), "…", ".*")
+		want := regexp.MustCompile(`(?m)^\s*` + pattern + `\s*$`)
+		if strings.HasPrefix(line, "time=") {
+			if !want.MatchString(masked(printed)) {
+				t.Errorf("no node logs what the sample says:\n%s", line)
+			}
+			continue
+		}
+
+		at := want.FindStringIndex(rest)
+		if at == nil {
+			t.Errorf("the commands do not print this line of their sample, or not in this order:\n%sThey print:\n%s", line, output)
+			return
+		}
+		rest = rest[at[1]:]
+	}
+}

@@ -1,0 +1,66 @@
+//go:build e2e
+
+package manual
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+const (
+	fixtures           = "scripts/e2e/manual/testdata/"
+	productionDatabase = "postgres://gate@db.fr.example/vault"
+)
+
+var (
+	productionPath = regexp.MustCompile(`/(etc/dcann|var/lib/dcann|var/backups|var/tmp|media/|root/)`)
+	commentLine    = regexp.MustCompile(`(?m)^ *#.*\n`) // an interactive zsh knows no comments
+)
+
+// withFixture prepares a page that is written for production's servers. It puts the commands of testdata/NAME.sh before the page,
+// and moves production's paths into a temporary directory. A page without such a file stays as it is.
+// The page NAME-TOPIC shares the file of NAME.
+func withFixture(t *testing.T, name, text string) string {
+	t.Helper()
+	name, _, _ = strings.Cut(name, "-")
+	fixture := fixtures + name + ".sh"
+	if _, err := os.Stat(filepath.Join(e2e.Root(), fixture)); errors.Is(err, fs.ErrNotExist) {
+		return text
+	}
+
+	setup := commentLine.ReplaceAllString(e2e.ReadFile(t, fixtures+"machine.sh")+e2e.ReadFile(t, fixture), "")
+	text = "```sh\n" + setup + "```\n\n" + text + "\n```sh\nstop_servers\n```\n"
+
+	if strings.Contains(text, productionDatabase) {
+		newDatabase := storagetest.Postgres(t)
+		text = strings.ReplaceAll(text, productionDatabase, newDatabase(t))
+	}
+	text = strings.ReplaceAll(text, "https://n1.fr.example", "http://"+defaultAddress)
+	return productionPath.ReplaceAllString(text, testkit.SocketDir(t)+"/$1")
+}
+
+// withExtraCommands adds commands that a page describes but does not show. They are in testdata/extra/NAME.md, whose first line
+// is the heading of the page before which they run.
+func withExtraCommands(t *testing.T, name, text string) string {
+	t.Helper()
+	file := fixtures + "extra/" + name + ".md"
+	if _, err := os.Stat(filepath.Join(e2e.Root(), file)); errors.Is(err, fs.ErrNotExist) {
+		return text
+	}
+
+	heading, commands, _ := strings.Cut(e2e.ReadFile(t, file), "\n")
+	before, after, found := strings.Cut(text, "\n"+heading+"\n")
+	if !found {
+		t.Fatalf("%s names the heading %q, which its page does not have", file, heading)
+	}
+	return before + commands + "\n" + heading + "\n" + after
+}

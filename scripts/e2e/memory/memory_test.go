@@ -1,0 +1,253 @@
+//go:build e2e
+
+// Package memory runs real servers in cgroups with little memory. The temporary directory must be on a disk: files in a tmpfs
+// count as memory.
+package memory
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/cgroup"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+func TestMain(m *testing.M) { e2e.Main(m) }
+
+const tooLittle = "too little memory"
+
+// A node whose state is larger than its memory limit must survive reads, writes and a backup at once, and lose no write.
+func TestNodeFitsItsLimit(t *testing.T) {
+	const (
+		limit   = 384 << 20
+		creates = 40_000
+	)
+
+	dir := t.TempDir()
+	growRegistry(t, dir, limit)
+	node := serve(t, dir, limit, nil)
+
+	// Readers go on until the creates and the backup are done. A busy node pauses batches for up to a second after every
+	// 32 identifiers, in favour of single lookups. So the batches are short enough to end within the client's timeout.
+	var readers, jobs sync.WaitGroup
+	var done atomic.Bool
+	for _, load := range [][]string{{"resolve", "--conns", "32"}, {"batch", "--conns", "4", "--size", "200"}} {
+		readers.Go(func() { node.readUntil(t, &done, load) })
+	}
+
+	jobs.Go(func() {
+		node.dcann(t, "bench", "fill", "-n", strconv.Itoa(creates), "--seed", "load", "--ids", "created", "--conns", "8")
+	})
+	jobs.Go(func() { node.dcann(t, "backup", "--admin", "unix:data/admin.sock", "--to", "backup") })
+	jobs.Wait()
+	done.Store(true)
+	readers.Wait()
+
+	select {
+	case <-node.Done():
+		t.Fatalf("the node did not survive: %s", node.Report())
+	default:
+	}
+	if strings.Contains(node.Log(), tooLittle) {
+		t.Error("the node warns of too little memory, although it has enough")
+	}
+	node.dcann(t, "backup", "show", "backup")
+
+	node.Stop(syscall.SIGKILL)
+	node = serve(t, dir, limit, nil)
+	if found := node.countFound(t, "created"); found != creates {
+		t.Errorf("%d of %d acknowledged passports are there", found, creates)
+	}
+}
+
+// With 160 MiB, a node warns that it needs over 300 MiB, but still works.
+func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
+	node := serve(t, t.TempDir(), 160<<20, nil, "--limit-loopback")
+	e2e.AwaitLog(t, node.Process, tooLittle+`.*needs_memory\W+3\d\dMiB`)
+
+	// The results of the longest batch must still fit into one address's share of the memory.
+	body := strings.Repeat("\"no operation\"\n", wire.MaxBatch)
+	response, err := http.Post(node.url+wire.PathBatch, wire.TypeNDJSON, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+
+	answer, err := io.ReadAll(response.Body)
+	if lines := strings.Count(string(answer), "\n"); err != nil || lines != wire.MaxBatch {
+		t.Errorf("%s with %d lines, %v, want a result for each of %d lines", response.Status, lines, err, wire.MaxBatch)
+	}
+}
+
+// The cgroup's 1 GiB would be enough. So the warning shows that the node goes by GOMEMLIMIT.
+func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
+	node := serve(t, t.TempDir(), 1<<30, []string{"GOMEMLIMIT=100MiB"})
+	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
+}
+
+func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
+	for _, limit := range []string{"2GiB", "off"} {
+		node := serve(t, t.TempDir(), 512<<20, []string{"GOMEMLIMIT=" + limit})
+		e2e.AwaitLog(t, node.Process, `GOMEMLIMIT allows more memory than the cgroup.*512MiB`)
+	}
+}
+
+// A resolver also derives the Go runtime's limit from its cgroup: 416 of 512 MiB, which leaves a reserve.
+func TestResolverReadsCgroupLimit(t *testing.T) {
+	dir := t.TempDir()
+	node := serve(t, dir, 1<<30, nil)
+	trust := e2e.Run(t, dir, nil, proc.Binary(t), "--registry", node.url, "--retry", "1m", "trust")
+	if err := os.WriteFile(filepath.Join(dir, "trust"), []byte(trust), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	resolver := start(t, dir, 512<<20, nil, "resolver", "--trust", "trust", "--registry", node.url, "--data", "cache")
+	e2e.AwaitLog(t, resolver.Process, `memory is limited.*gomemlimit\W+416MiB`)
+}
+
+// growRegistry makes a registry in dir/data whose state has at least this size. It lists the passports in dir/ids.
+func growRegistry(t *testing.T, dir string, minBytes int64) {
+	t.Helper()
+	node := serve(t, dir, 1<<30, nil)
+	filled := node.dcann(t, "bench", "fill", "-n", "10", "--ids", "first", "--accreditation-key", "data/accreditation.pem")
+	node.Stop(syscall.SIGTERM)
+
+	data := filepath.Join(dir, "data")
+	ids := e2e.Run(t, "", nil, "go", "run", "./scripts/bench/grow", "-data", data, "-provider", filled.Provider, "-n", "390000")
+	if err := os.WriteFile(filepath.Join(dir, "ids"), []byte(ids), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	tables, _ := filepath.Glob(filepath.Join(data, "state", "*.sst"))
+	var size int64
+	for _, table := range tables {
+		info, err := os.Stat(table)
+		if err != nil {
+			t.Fatal(err)
+		}
+		size += info.Size()
+	}
+
+	if size < minBytes {
+		t.Fatalf("the state has %d bytes, want at least %d", size, minBytes)
+	}
+
+	if err := cgroup.Evict(data); err != nil {
+		t.Fatal(err)
+	}
+}
+
+type server struct {
+	*proc.Process
+	dir string
+	url string
+}
+
+// serve starts a single node with a memory limit in bytes.
+func serve(t *testing.T, dir string, limit int64, env []string, args ...string) *server {
+	t.Helper()
+	return start(t, dir, limit, env, append([]string{"serve", "--dev", "--data", "data"}, args...)...)
+}
+
+// start runs a server in a cgroup of its own, and waits until it is ready.
+func start(t *testing.T, dir string, limit int64, env []string, args ...string) *server {
+	t.Helper()
+	group, err := cgroup.New(limit)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := group.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+
+	cmd := group.Command(proc.Binary(t), append(args, "--http", "127.0.0.1:0")...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), env...)
+	process, url := e2e.StartServer(t, cmd)
+	return &server{process, dir, url}
+}
+
+// report is what the tests need of the output of dcann bench.
+type report struct {
+	Provider string
+	Items    int
+	Errors   map[string]int
+}
+
+// dcann runs a command against the server. Any goroutine may call it.
+func (s *server) dcann(t *testing.T, args ...string) (r report) {
+	cmd := exec.Command(proc.Binary(t), append([]string{"--registry", s.url, "-o", "json"}, args...)...)
+	cmd.Dir = s.dir
+	out, err := proc.Check(t.Context(), cmd)
+	if err == nil && args[0] == "bench" {
+		err = json.Unmarshal([]byte(out), &r)
+	}
+	if err != nil {
+		t.Errorf("dcann %s: %v", strings.Join(args, " "), err)
+	}
+	return r
+}
+
+// readUntil repeats a load of dcann bench. The node may refuse a request because it is busy, but for no other reason.
+func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
+	answered := 0
+	for !done.Load() && !t.Failed() {
+		r := s.dcann(t, append([]string{"bench", load[0], "--ids", "ids", "--duration", "5s"}, load[1:]...)...)
+		answered += r.Items
+		for kind, count := range r.Errors {
+			if !strings.HasPrefix(kind, "429") && !strings.HasPrefix(kind, "503") {
+				t.Errorf("bench %s: %d times %s, want only 429 or 503", load[0], count, kind)
+			}
+		}
+	}
+
+	t.Logf("bench %s resolved %d passports", load[0], answered)
+	if answered == 0 {
+		t.Errorf("bench %s got no answer", load[0])
+	}
+}
+
+// countFound returns how many of the passports in a file the node has.
+func (s *server) countFound(t *testing.T, file string) (found int) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(s.dir, file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var ids []registry.ID
+	for id := range strings.FieldsSeq(string(text)) {
+		ids = append(ids, registry.ID(id))
+	}
+
+	c, err := client.New(s.url, client.Options{Retry: e2e.Timeout})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	if err := c.Resolve(t.Context(), ids, func(line wire.ResolveLine) error {
+		if line.Status == http.StatusOK {
+			found++
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return found
+}

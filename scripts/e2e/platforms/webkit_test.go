@@ -1,0 +1,34 @@
+//go:build e2e && linux
+
+package platforms
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// TestWebKit plays the wallet's main journey in WebKitGTK, which needs a display.
+func TestWebKit(t *testing.T) {
+	term := newTerminal(t, t.TempDir(), proc.Binary(t))
+	demo := term.startDemo()
+
+	env := []string{
+		"HOME=" + term.dir, // the browser saves its downloads there
+		"WEBKIT_DRIVER=" + testkit.Tool(t, "WebKitWebDriver"),
+		"WEBKIT_DISABLE_COMPOSITING_MODE=1",
+		"NO_AT_BRIDGE=1",
+		"DEMO_ORDERS=" + filepath.Join(term.dir, term.vars["orders"]),
+	}
+	for _, site := range []string{"shop", "wallet", "explorer"} {
+		url := e2e.AwaitLog(t, demo, site+` +(http\S+)`)[1]
+		env = append(env, "DEMO_"+strings.ToUpper(site)+"="+url)
+	}
+
+	journey := filepath.Join(e2e.Root(), "scripts/e2e/platforms/webkit/journey.mjs")
+	t.Log(e2e.Run(t, term.dir, env, testkit.Tool(t, "xvfb-run"), "--auto-servernum", testkit.Tool(t, "node"), journey))
+}

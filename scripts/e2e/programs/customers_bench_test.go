@@ -1,0 +1,222 @@
+//go:build e2e && linux
+
+package programs
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+var (
+	program       = flag.String("dcann", "", "the program that BenchmarkCustomers measures (default: build it)")
+	customerCount = flag.Int("customers", 10_000, "the customers of BenchmarkCustomers; at least 20")
+	phaseTime     = flag.Duration("phase", 10*time.Second, "how long BenchmarkCustomers measures beside each job; at least 1s")
+)
+
+// A phase is the load beside one routine job.
+type phase struct {
+	name    string
+	length  int                                                // in units of the flag -phase
+	prepare func(*crowd)                                       // may be nil
+	job     func(*crowd, context.Context, time.Duration) error // runs beside the load, and is cut off at its end; may be nil
+}
+
+// A backup of a large gate takes minutes, and its cost can grow with its length. The passes of the connector come last,
+// because they do not end within their phases.
+var phases = []phase{
+	{name: "none", length: 2},
+	{name: "the gate's backup", length: 3, job: (*crowd).backUpGate},
+	{name: "the connector's backup", length: 1, job: (*crowd).backUpConnector},
+	{name: "none, after the backups", length: 1},
+	{name: "the list for the bill", length: 1, job: (*crowd).listCustomers},
+	{name: "invitations", length: 1, job: (*crowd).cancelInvitations},
+	{name: "a new scope", length: 1, prepare: (*crowd).scheduleScan},
+	{name: "paused grants", length: 1, prepare: (*crowd).scheduleRechecks},
+	{name: "after a restore", length: 1, prepare: (*crowd).restoreGate},
+}
+
+// BenchmarkCustomers measures reads, sign-ins and revocations beside each routine job of a gate and a connector with many
+// customers. It prints Markdown tables, and fails if any request does. scripts/bench/README.md has the method.
+func BenchmarkCustomers(b *testing.B) {
+	if *customerCount < 20 || *phaseTime < time.Second {
+		b.Fatal("give at least -customers 20 and -phase 1s")
+	}
+
+	b.Run("embedded", func(b *testing.B) { measureCrowd(b, "", "") })
+	b.Run("PostgreSQL", func(b *testing.B) {
+		database := storagetest.Postgres(b)
+		measureCrowd(b, database(b), database(b))
+	})
+}
+
+// measureCrowd takes the URLs of the two databases, which are empty for the embedded store.
+func measureCrowd(b *testing.B, gateStore, connectorStore string) {
+	revocations := 0
+	for _, p := range phases {
+		revocations += requestsIn(time.Duration(p.length)**phaseTime, revocationRate)
+	}
+
+	began := time.Now()
+	c := newCrowd(b, gateStore, connectorStore)
+	c.addTemplate()
+	c.addPeople(min(*customerCount/2, maxPeople), revocations)
+	c.seed(*customerCount - len(c.people) - 1)
+	c.warmUp()
+	fmt.Printf("\n%s, %d customers, set up in %.0f s\n\n", b.Name(), *customerCount, time.Since(began).Seconds())
+
+	fmt.Println("| server | store for each customer | other files for each customer that it has served | start |")
+	fmt.Println("| --- | --- | --- | --- |")
+	for _, s := range []*server{c.gate, c.connector} {
+		files, size := s.otherFiles()
+		served := float64(len(c.people) + 1)
+		fmt.Printf("| %s | %.1f KiB | %.1f, with %.1f KiB | %.1f s |\n", s.name, kib(s.storeSize())/float64(*customerCount),
+			float64(files)/served, kib(size)/served, s.startTime.Seconds())
+	}
+
+	fmt.Println("\n| job | p99 in ms: read | sign-in: gate, connector | revocation | MiB: gate, connector | " +
+		"KiB a commit: gate, connector | of that, growth | failures |")
+	fmt.Println("| --- | --- | --- | --- | --- | --- | --- | --- |")
+	for _, p := range phases {
+		if p.prepare != nil {
+			p.prepare(c)
+		}
+		c.measure(p)
+	}
+	fmt.Printf("\nAfter its backups and a kill, the gate has started in %.1f s, with %d MiB.\n\n", c.crashStart.Seconds(), c.crashMemory)
+}
+
+func (c *crowd) backUpGate(ctx context.Context, length time.Duration) error {
+	return c.gate.backUpSlowly(ctx, length, "--without-files")
+}
+
+func (c *crowd) backUpConnector(ctx context.Context, length time.Duration) error {
+	return c.connector.backUpSlowly(ctx, length)
+}
+
+// backUpSlowly reads a backup so slowly that its rows take the given time.
+func (s *server) backUpSlowly(ctx context.Context, length time.Duration, flags ...string) error {
+	cmd := s.operator(append([]string{"backup", "--to", "-"}, flags...)...)
+	cmd.Stdout = &slowWriter{ctx: ctx, began: time.Now(), perSecond: float64(s.seeded) / length.Seconds()}
+	_, err := proc.Check(ctx, cmd)
+	return err
+}
+
+// slowWriter discards so many bytes a second.
+type slowWriter struct {
+	ctx       context.Context
+	began     time.Time
+	perSecond float64
+	written   float64
+}
+
+func (w *slowWriter) Write(p []byte) (int, error) {
+	w.written += float64(len(p))
+	due := w.began.Add(time.Duration(w.written / w.perSecond * float64(time.Second)))
+	if !timeutil.Sleep(w.ctx, time.Until(due)) {
+		return 0, w.ctx.Err()
+	}
+	return len(p), nil
+}
+
+func (c *crowd) listCustomers(ctx context.Context, _ time.Duration) error {
+	cmd := c.gate.operator("customer", "list", "-o", "csv")
+	cmd.Stdout = io.Discard
+	_, err := proc.Check(ctx, cmd)
+	return err
+}
+
+// cancelInvitations lists all invitations and cancels the first, once a second.
+func (c *crowd) cancelInvitations(ctx context.Context, _ time.Duration) error {
+	for again := true; again; again = timeutil.Sleep(ctx, time.Second) {
+		list, err := proc.Check(ctx, c.gate.operator("invitation", "list", "-o", "csv"))
+		if err != nil {
+			return err
+		}
+
+		_, rows, _ := strings.Cut(list, "\n")
+		id, _, _ := strings.Cut(rows, ",")
+		if _, err := proc.Check(ctx, c.gate.operator("invitation", "cancel", id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scheduleScan queues the job that a new scope leaves, without the minutes that the connector would wait before it.
+func (c *crowd) scheduleScan() {
+	c.restartWithJobs(func(due time.Time) []customers.Job {
+		return []customers.Job{{Kind: customers.CheckVault, Lane: "scan:" + string(c.provider), Provider: c.provider, Due: due}}
+	})
+}
+
+// scheduleRechecks queues the hourly check of a paused grant for all grants at once. The grants stay readable.
+func (c *crowd) scheduleRechecks() {
+	c.restartWithJobs(func(due time.Time) (jobs []customers.Job) {
+		prefix := "grant/" + string(c.provider) + "/"
+		c.connector.eachRow(prefix, func(key string, _ []byte) {
+			jobs = append(jobs, customers.Job{Kind: customers.CheckGrant, Lane: "recheck:" + string(c.provider), Provider: c.provider,
+				Due: due, Subject: strings.TrimPrefix(key, prefix)})
+		})
+		return jobs
+	})
+}
+
+// restartWithJobs replaces the jobs that earlier phases have left at the connector. It returns when the new ones are due.
+func (c *crowd) restartWithJobs(jobs func(due time.Time) []customers.Job) {
+	c.connector.stop()
+	c.dropJobs()
+
+	// The time is for storing the jobs, for the start, and for filling the caches again.
+	due := time.Now().Add(5*time.Second + time.Duration(*customerCount)*50*time.Microsecond).Truncate(time.Second)
+	c.putJobs(jobs(due))
+	c.connector.start()
+	c.warmUp()
+	time.Sleep(time.Until(due))
+}
+
+// crashGate kills the gate, and measures its next start.
+func (c *crowd) crashGate() {
+	c.gate.process.Close()
+	c.gate.start()
+	c.crashStart = c.gate.startTime
+	c.crashMemory = c.gate.counter("status", "RssAnon") / 1024
+}
+
+// restoreGate restores the embedded store from a new backup. With PostgreSQL, the gate finds that its database has lost
+// its last commits, as after a failover.
+func (c *crowd) restoreGate() {
+	c.connector.stop()
+	c.dropJobs()
+	c.crashGate()
+	c.connector.start()
+	c.warmUp()
+
+	if c.gate.database != "" {
+		c.gate.stop()
+		c.gate.deleteRows("w/", func(key string) bool { return strings.Count(key, "/") == 2 }) // the stamps of its commits
+	} else {
+		proc.Output(c.b, c.gate.operator("backup", "--without-files", "--to", "gate.backup"))
+		c.gate.stop()
+		must(c.b, os.Remove(c.gate.file()))
+		_, err := proc.Check(c.b.Context(), c.gate.operator("restore", "gate.backup"))
+		must(c.b, err)
+		must(c.b, os.Remove(filepath.Join(c.dir, "gate.backup")))
+	}
+
+	c.gate.start()
+	c.retry(func() error { return c.signInAtGate(c.b.Context(), 0) })
+}
+
+func kib(bytes int64) float64 { return float64(bytes) / 1024 }

@@ -1,0 +1,277 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The commands of the previous release work against today's node. fill creates the records, among them Alice's passport, which was
+// recovered from a theft and has a vault whose endpoint has changed.
+func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
+	s := previousSite(t)
+	s.Program = s.current
+	url := s.OneNode()
+	s.Program = s.old
+	r := s.fill(func() {})
+	s.ExpectOutput("recover", "watch --until-now %s", r.alice)
+	s.ExpectOutput("DataVault", "resolve --document %s", r.alice)
+	s.ExpectOutput("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
+	s.ExpectOutput("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
+
+	s.Save("trust.txt", s.Run("trust"))
+	s.ExpectOutput("proved", "resolve --trust trust.txt %s", r.alice)
+	s.Run("audit --trust trust.txt --data auditor --once %s", url)
+	s.expectRegistryWorks(r)
+}
+
+// A rolling upgrade from the previous release, and the downgrade of one node, lose no acknowledged write. They preserve the
+// answers about existing records.
+func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
+	s := previousSite(t)
+	urls := s.InitCluster("xa", 3)
+	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
+	s.Env = append(s.Env, "DCANN_REGISTRY="+urls[0])
+	for _, node := range nodes {
+		s.Serve(node)
+	}
+
+	s.AwaitHealthy(urls)
+	r := s.fill(func() {})
+	answers := s.answers(urls[0], r)
+	w := s.startWriter(urls)
+	w.awaitMoreWrites()
+
+	s.Program = s.current
+	for i, node := range nodes {
+		s.StopServer(node, syscall.SIGTERM)
+		s.Serve(node)
+		s.AwaitHealthy(urls)
+		w.awaitMoreWrites()
+		if i == 0 { // today's release leads released nodes, whichever led before
+			s.Await(func() error { return s.EnsureLeader("n1") })
+			w.awaitMoreWrites()
+		}
+		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
+	}
+
+	for _, program := range []string{s.old, s.current} { // until the level rises, a node can go back
+		s.Program = program
+		s.StopServer("xa/n3", syscall.SIGTERM)
+		s.Serve("xa/n3")
+		s.Program = s.current
+		s.AwaitHealthy(urls)
+		w.awaitMoreWrites()
+	}
+
+	// Finish the upgrade by raising the cluster version.
+	s.raiseLevel()
+	w.awaitMoreWrites()
+	ids := w.stop()
+	for _, url := range urls {
+		s.ExpectPreserved(url, answers, s.answers(url, r))
+		s.Run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
+	}
+	s.expectRegistryWorks(r)
+}
+
+// Below cluster version 8, nodes of both releases apply an entry with a bad signature, so they stay equal. From version 8 on, they
+// reject one.
+func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
+	s := previousSite(t)
+	s.current = proc.Binary(t, "chaos")
+	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
+	urls := s.InitCluster("xa", 3)
+	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
+	for _, node := range nodes {
+		s.Serve(node)
+	}
+	s.AwaitHealthy(urls)
+	w := s.startWriter(urls)
+
+	leader, err := client.New(urls[0], client.Options{})
+	s.Must(err)
+	defer leader.Close()
+	submitDamaged := func() error {
+		s.Await(func() error { return s.EnsureLeader("n1") })
+		op, err := newCreateOp(testkit.Key())
+		s.Must(err)
+		s.Save("spoil", "damage "+string(op.Bytes()))
+		_, err = leader.Submit(t.Context(), op.Bytes())
+
+		w.awaitMoreWrites()
+		s.ExpectOutput("equal: hashes of 3 nodes", "cluster check --admin unix:xa/n1/data/admin.sock")
+		return err
+	}
+
+	s.Program = s.current
+	for i, node := range nodes {
+		s.StopServer(node, syscall.SIGTERM)
+		s.Serve(node)
+		s.AwaitHealthy(urls)
+		s.Must(submitDamaged())
+		s.AwaitText(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
+	}
+
+	s.raiseLevel()
+	if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
+		t.Errorf("a damaged write at version 8: got %v, want a refusal", err)
+	}
+	s.Run("resolve --registry %s %s", urls[2], strings.Join(w.stop(), " "))
+}
+
+// raiseLevel raises the cluster version to the newest. It repeats the command until the leader has heard from each member.
+func (s *site) raiseLevel() {
+	s.T.Helper()
+	s.Await(func() error {
+		out, refusal := s.Try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+		if o, err := s.Overview(); err != nil || o.Level != state.MaxLevel {
+			return fmt.Errorf("level %d, %v: expected %d; upgrade said: %s %v", o.Level, err, state.MaxLevel, out, refusal)
+		}
+		return refusal
+	})
+}
+
+// A writer creates passports without a pause, at each node in turn.
+type writer struct {
+	s            *site
+	acknowledged atomic.Int64
+	stop         func() []string // ends the writer, and returns the identifiers
+}
+
+func (s *site) startWriter(urls []string) *writer {
+	var clients []*client.Client
+	for i := range urls {
+		c, err := client.New(strings.Join(slices.Concat(urls[i:], urls[:i]), ","), client.Options{Retry: sitetest.Timeout})
+		s.Must(err)
+		s.T.Cleanup(c.Close)
+		clients = append(clients, c)
+	}
+
+	w := &writer{s: s}
+	stop := make(chan struct{})
+	var ids []string
+	var done sync.WaitGroup
+	done.Go(func() {
+		for {
+			id, err := create(s.T.Context(), clients[len(ids)%len(clients)])
+			if err != nil {
+				if s.T.Context().Err() == nil {
+					s.T.Errorf("a write failed although it was tried again: %v", err)
+				}
+				return
+			}
+
+			ids = append(ids, string(id))
+			w.acknowledged.Add(1)
+			select {
+			case <-time.After(20 * time.Millisecond): // leaves processor time to the nodes
+			case <-stop:
+				return
+			}
+		}
+	})
+
+	w.stop = sync.OnceValue(func() []string {
+		close(stop)
+		done.Wait()
+		return ids
+	})
+	s.T.Cleanup(func() { w.stop() })
+	return w
+}
+
+// awaitMoreWrites waits until each node was given further writes, and these are acknowledged.
+func (w *writer) awaitMoreWrites() {
+	w.s.T.Helper()
+	want := w.acknowledged.Load() + 10
+	w.s.Await(func() error {
+		if w.acknowledged.Load() < want {
+			return errors.New("no more writes are acknowledged")
+		}
+		return nil
+	})
+}
+
+// newCreateOp returns the create of a passport in xa.
+func newCreateOp(key jws.PrivateKey) (*registry.Operation, error) {
+	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+	return registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
+}
+
+func create(ctx context.Context, c *client.Client) (registry.ID, error) {
+	op, err := newCreateOp(testkit.Key())
+	if err != nil {
+		return "", err
+	}
+	_, err = c.Submit(ctx, op.Bytes())
+	return op.ID, err
+}
+
+// During an upgrade, causes cross the network as text in both directions. Either release must name the same cause in public,
+// and keep the operator's details to itself.
+func TestMixedClusterReportsSameCauses(t *testing.T) {
+	s := previousSite(t)
+	urls := s.InitCluster("xa", 3)
+	programs := []string{s.old, s.current}
+	for i, program := range programs {
+		s.Program = program
+		s.Serve(fmt.Sprintf("xa/n%d", i+1))
+	}
+	for _, url := range urls[:2] {
+		s.awaitCause(url, "n3 (connection refused)")
+	}
+
+	s.Serve("xa/n3")
+	s.AwaitHealthy(urls)
+
+	// A node of each release waits to join. The members of both releases refuse it.
+	for i, program := range programs {
+		s.Program = program
+		public := s.Address()
+		s.Run("cluster init --dir xa --add n%d=%s,%s", i+4, s.Address(), public)
+		s.Serve(fmt.Sprintf("xa/n%d", i+4))
+		s.awaitCause("http://"+public, "n1 (it does not know this node as a member), n2 (it does not know this node as a member)")
+	}
+
+	s.StopServer("xa/n3", syscall.SIGKILL)
+	for _, url := range urls[:2] {
+		s.awaitCause(url, "n3 (connection refused)")
+	}
+}
+
+// operatorDetails matches what a public response must not have.
+var operatorDetails = regexp.MustCompile(`details:|127\.\d+\.\d+\.\d+|/site-|cannot be reached at|it refused`)
+
+// awaitCause waits until the node's /readyz has want, and checks each response for an operator's details.
+func (s *site) awaitCause(url, want string) {
+	s.T.Helper()
+	s.Await(func() error {
+		_, body, err := sitetest.Get(url + "/readyz")
+		if operatorDetails.MatchString(body) {
+			s.T.Fatalf("%s/readyz shows an operator's details: %s", url, body)
+		}
+		if err == nil && !strings.Contains(body, want) {
+			err = fmt.Errorf("%s/readyz says %s, want %q", url, body, want)
+		}
+		return err
+	})
+}

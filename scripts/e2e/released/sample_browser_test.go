@@ -1,0 +1,89 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"os/exec"
+	"path/filepath"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// This file has the browser wallet's part of the registry sample. Each store script runs with a release's JavaScript, and the
+// matching open script with the current one.
+
+// browser runs a script at the site, with the browser wallet that belongs to the program in use.
+func (s *site) browser(script string, args ...string) {
+	s.T.Helper()
+	tree, err := filepath.Abs("../../..")
+	if s.Program != s.current {
+		tree, err = s.release.Tree(s.T.Context())
+	}
+	s.Must(err)
+	args = append([]string{"--input-type=module", "--eval", browserWallet + script, tree}, args...)
+	node := exec.Command(testkit.Tool(s.T, "node"), args...)
+	node.Dir = s.Dir
+	proc.Output(s.T, node)
+}
+
+// browserWallet begins each script. device has the keys of a passkey with a fixed secret.
+const browserWallet = `
+import { deepStrictEqual as same } from 'node:assert';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+const [tree, url] = process.argv.slice(1);
+const model = tree + '/apps/webwallet/page/model/';
+const client = await import(tree + '/registry/client/js/index.js');
+const keys = await client.deriveDeviceKeys(new Uint8Array(32).fill(7));
+const device = { decoys: keys.decoys };
+for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.fromCryptoKeys(keys[use]);
+`
+
+// wishes is the start of the two scripts below. Its vault is the site's directory. Only the passport and the vault are
+// stand-ins, so the key, the format and the names of the strand and the file are the wallet's own. The passport has the
+// strand that apps/FORMAT.md names.
+const wishes = `
+const vault = { async send(route, { method, body }) {
+  const file = 'vault-' + encodeURIComponent(route);
+  if (method === 'PUT') writeFileSync(file, new Uint8Array(await new Response(body).arrayBuffer()));
+  if (!existsSync(file)) throw Object.assign(new Error('no file ' + route), { status: 404 });
+  return { headers: new Headers(), body: new Blob([readFileSync(file)]) };
+}, act: (route, call) => vault.send(route, call) };
+const session = { device, strands: [{ strand: { id: 'sealed-wishes', provider: 'vault', path: 's/1' } }], exclusive: (name, task) => task() };
+(await import(model + 'parties.js')).remember(session, 'gate vault', Infinity, async () => vault);
+const { changeWishes, readWishes } = await import(model + 'wishes.js');
+`
+
+const (
+	storeWishes = wishes + `await changeWishes(session, () => [{ text: 'a bicycle' }], {});`
+	openWishes  = wishes + `same(await readWishes(session), [{ text: 'a bicycle' }]);`
+)
+
+// storePasskey makes a passport without a sheet, in the steps of apps/FORMAT.md. The holder then has only the passkey's
+// handle and secret.
+const storePasskey = `
+const registry = new client.Registry(url);
+const throwAway = await client.generateKey();
+const created = await client.create(throwAway, 'xa', { kind: 'passport', rotation: [throwAway.multikey], keys: [], strands: [] }, []);
+await registry.submit(created);
+const passport = await client.findPassport(created.id, () => registry);
+const draft = new client.Draft({ ...passport.record, rotation: [] }, device.decoys);
+draft.addDevice({ rotation: device.rotation.multikey, grant: device.grant.multikey, auth: device.auth.multikey });
+await draft.pad();
+await registry.submit(await client.update(throwAway, passport, draft.record, []));
+writeFileSync('passkey-handle', client.userHandle(created.id));
+`
+
+// openPasskey finds that passport from the passkey, and adds a sheet.
+const openPasskey = `
+const registry = new client.Registry(url);
+const { sheetOf } = await import(model + 'passport.js');
+const read = () => client.findPassport(client.passportOfHandle(readFileSync('passkey-handle')), () => registry);
+const passport = await read();
+same(sheetOf(passport.record), undefined);
+same(passport.record.rotation, [device.rotation.multikey]);
+same(passport.record.keys.map((k) => k.key).sort(), [device.grant.multikey, device.auth.multikey].sort());
+const sheet = (await client.generateKey()).multikey;
+await registry.submit(await client.update(device.rotation, passport, { ...passport.record, rotation: [sheet, ...passport.record.rotation] }, []));
+same(sheetOf((await read()).record), sheet);
+`

@@ -1,0 +1,133 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e/released"
+)
+
+// A sample is an archive of the files that a release has written, with the answers that it gave. The current program must open it
+// and give the same answers.
+
+var toStore = flag.Bool("store", false, "have the previous release write its samples to testdata, and open none")
+
+// notes is what a sample says of itself, in its file notes.json.
+type notes struct {
+	Addresses []string          // at which its servers listened
+	Texts     map[string]string // identifiers, and the lines that started its servers
+	Shown     map[string]any    // what the release has answered, by the command or the path
+}
+
+// sample opens testdata/RELEASE/NAME.tar.zst of each of the releases. Each is a site at which that release has run store, as that
+// function was at the time.
+//
+// open must pass on any later date. So it renews certificates and zones as their operators would, and compares nothing that
+// expires. The tests with the previous release's program cover that.
+func sample(t *testing.T, name string, releases []released.Release, store, open func(*site)) {
+	fileOf := func(r released.Release) string { return filepath.Join("testdata", r.String(), name+".tar.zst") }
+
+	if *toStore {
+		s := previousSite(t)
+		file := fileOf(s.release)
+		if _, err := os.Stat(file); err == nil {
+			t.Fatalf("%s exists, and a sample is never rewritten: first add the new release to scripts/released/commits", file)
+		}
+		store(s)
+		s.pack(file)
+		return
+	}
+
+	t.Parallel()
+	for _, r := range releases {
+		t.Run(r.String(), func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t)
+			s.release = r
+			s.unpack(fileOf(r))
+			open(s)
+		})
+	}
+}
+
+// since returns the releases from first on, without 6aaaf98, which has the same program as 0c226d3.
+func since(first string) []released.Release {
+	return slices.DeleteFunc(released.All()[releaseIndex(first):], func(r released.Release) bool { return r.String() == "6aaaf98" })
+}
+
+func releaseIndex(release string) int {
+	return slices.IndexFunc(released.All(), func(r released.Release) bool { return r.String() == release })
+}
+
+// releaseAtLeast reports whether the site's release is first or a later one.
+func (s *site) releaseAtLeast(first string) bool {
+	return releaseIndex(s.release.String()) >= releaseIndex(first)
+}
+
+// text returns a noted text.
+func (s *site) text(name string) string {
+	s.T.Helper()
+	if s.notes.Texts[name] == "" {
+		s.T.Fatalf("the sample has no note %q", name)
+	}
+	return s.notes.Texts[name]
+}
+
+// recordOutput keeps the JSON that a command prints.
+func (s *site) recordOutput(line string) {
+	s.T.Helper()
+	s.notes.Shown[line] = s.JSONValues(s.Run("%s -o json", line))
+}
+
+// expectRecordedOutput checks that a command prints what was noted, but for the members that depend on the date or on an address.
+func (s *site) expectRecordedOutput(line string, ignored ...string) {
+	s.T.Helper()
+	if s.notes.Shown[line] == nil {
+		s.T.Fatalf("the sample has no note of %q", line)
+	}
+	s.ExpectPreserved(line, without(s.notes.Shown[line], ignored...), s.JSONValues(s.Run("%s -o json", line)))
+}
+
+// without removes the members with these names from a JSON value, at any depth.
+func without(value any, names ...string) any {
+	switch value := value.(type) {
+	case map[string]any:
+		for name, inner := range value {
+			without(inner, names...)
+			if slices.Contains(names, name) {
+				delete(value, name)
+			}
+		}
+	case []any:
+		for _, inner := range value {
+			without(inner, names...)
+		}
+	}
+	return value
+}
+
+// resume starts a server of the sample.
+func (s *site) resume(name string) {
+	s.T.Helper()
+	s.Start(name, "%s", s.text("start "+name))
+}
+
+// resumeNode starts the only node of a country after a pause of any length. It returns the node's URL.
+func (s *site) resumeNode(country string) (url string) {
+	s.T.Helper()
+	s.Run("cluster renew --dir %s --add-authority", country)
+	s.Run("cluster renew --dir %s", country)
+	s.Serve(country + "/n1")
+	url = s.text(country)
+	s.Await(func() error {
+		_, err := s.Try("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
+		return err
+	})
+	s.AwaitText(url+"/readyz", "")
+	return url
+}

@@ -1,0 +1,202 @@
+//go:build e2e && linux
+
+package runbook
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	if err := testkit.Poll(ctx, stepTimeout, testkit.Condition(what, ok)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// contextBeforeDeadline returns a context that ends a minute before the deadline of go test. At the deadline, go test would
+// end the process without running the cleanups.
+func contextBeforeDeadline(t *testing.T) context.Context {
+	ctx := t.Context()
+	if end, ok := t.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Minute))
+		t.Cleanup(cancel)
+	}
+	return ctx
+}
+
+// startFleet starts the founding members, each with a disk of its own.
+func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
+	t.Helper()
+	dir := testkit.SocketDir(t)
+
+	f, err := fleet.New(ctx, fleet.Config{Binary: proc.Binary(t), Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := f.Close(); err != nil { // it thaws the disks before it waits for any process
+			t.Error(err)
+		}
+		for _, n := range f.VoterNodes() {
+			if text, err := os.ReadFile(n.LogFile()); err == nil && t.Failed() {
+				t.Logf("%s\n%s", n.Name, text)
+			}
+		}
+	})
+
+	for _, n := range f.VoterNodes() {
+		if err := n.Start(); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	awaitReady(ctx, t, f.VoterNodes()...)
+	return f
+}
+
+func awaitReady(ctx context.Context, t *testing.T, nodes ...*fleet.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		await(ctx, t, n.Name+" is ready", func() bool { return n.Ready(ctx) })
+	}
+}
+
+// createAt makes a passport at one of nodes. It retries until the passport is acknowledged.
+func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
+	op, _, err := newCreateOp()
+	if err != nil {
+		return "", err
+	}
+	var urls []string
+	for _, n := range nodes {
+		urls = append(urls, n.URL())
+	}
+
+	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: stepTimeout, Timeout: 5 * time.Second})
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+
+	_, err = c.Submit(ctx, op.Bytes())
+	return op.ID, err
+}
+
+// checkRecords expects that linearizable reads at n show all of ids.
+func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
+	c, err := client.New(n.URL(), client.Options{Retry: stepTimeout, Consistency: wire.Linearizable})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for _, id := range ids {
+		if _, err := c.Record(ctx, id); err != nil {
+			return fmt.Errorf("%s: an acknowledged passport: %s: %w", n.Name, id, err)
+		}
+	}
+	return nil
+}
+
+// TestLeaderWithStalledDiskExitsAndRecovers: the leader's disk takes no more writes, and the node cannot even shut down
+// normally. It must not disturb the others. Another node leads, and the stalled node does not say that it is ready. Its
+// process ends, so that it is started again. When the disk works again, the node comes back with everything that was
+// acknowledged.
+func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
+	t.Parallel()
+	testkit.NeedRoot(t)
+	ctx := contextBeforeDeadline(t)
+	f := startFleet(ctx, t, "DCANN_SHUTDOWN_GRACE=1s")
+	var ids []registry.ID
+
+	createPassports := func(nodes ...*fleet.Node) {
+		t.Helper()
+		for range 5 {
+			id, err := createAt(ctx, nodes...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ids = append(ids, id)
+		}
+	}
+
+	createPassports(f.VoterNodes()...)
+	var stalled *fleet.Node
+	await(ctx, t, "a leader", func() bool {
+		stalled, _ = f.Leader(ctx)
+		return stalled != nil
+	})
+
+	var others []*fleet.Node
+	for _, n := range f.VoterNodes() {
+		if n != stalled {
+			others = append(others, n)
+		}
+	}
+
+	// Freeze the leader's disk. The others must go on, and the leader must end its own process.
+	if err := stalled.FreezeDisk(); err != nil {
+		t.Fatal(err)
+	}
+	var asking sync.WaitGroup // a leader without requests writes nothing, and does not notice
+	request, giveUp := context.WithCancel(ctx)
+	asking.Go(func() { _, _ = createAt(request, stalled) })
+	defer asking.Wait()
+	defer giveUp()
+
+	await(ctx, t, "the node whose disk hangs is not ready", func() bool { return !stalled.Ready(ctx) })
+	createPassports(others...)
+	if stalled.Ready(ctx) {
+		t.Errorf("%s calls itself ready, while its disk hangs and others lead", stalled.Name)
+	}
+
+	await(ctx, t, "the process is ended", func() bool {
+		text, err := os.ReadFile(stalled.LogFile())
+		return err == nil && bytes.Contains(text, []byte("its disk hangs: the process is ended"))
+	})
+
+	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.Dying() || len(stalled.Exits()) > 0 })
+	createPassports(others...)
+
+	// Once the disk works again, the node restarts, and all nodes have every passport.
+	if err := stalled.ThawDisk(); err != nil {
+		t.Fatal(err)
+	}
+	const unavailable = "exit status 3"
+	await(ctx, t, "the process is gone", func() bool { return len(stalled.Exits()) > 0 })
+	if exits := stalled.Exits(); exits[unavailable] != 1 || len(exits) != 1 {
+		t.Errorf("%s ended with %v, want %s, once", stalled.Name, exits, unavailable)
+	}
+
+	awaitReady(ctx, t, f.VoterNodes()...)
+	createPassports(stalled)
+	for _, n := range f.VoterNodes() {
+		if err := checkRecords(ctx, n, ids); err != nil {
+			t.Errorf("read after the recovery: %v", err)
+		}
+	}
+
+	if _, err := f.NodeCommand(ctx, stalled, "check", "--full"); err != nil {
+		t.Errorf("cluster check after the recovery: %v", err)
+	}
+	for _, n := range others {
+		if exits := n.Exits(); len(exits) > 0 {
+			t.Errorf("%s ended too: %v", n.Name, exits)
+		}
+	}
+}

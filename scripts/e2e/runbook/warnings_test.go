@@ -1,0 +1,67 @@
+//go:build e2e && linux
+
+package runbook
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+var (
+	warning = regexp.MustCompile(`(?m)^time=\S+ level=(WARN|ERROR) .*$`)
+
+	// excused matches Raft's own lines, a node that has stayed away for long enough to be reported, and the signs of a busy machine.
+	excused = regexp.MustCompile(`component=raft|msg="(member unreachable|slow request)"`)
+)
+
+// watchWarnings returns a function that fails the test if a node has logged a warning since this call.
+func (d *workspace) watchWarnings() (expectNone func()) {
+	before := map[*proc.Process]int{}
+	for _, s := range d.servers {
+		for _, node := range s.processes() {
+			before[node] = len(node.Log())
+		}
+	}
+
+	return func() {
+		d.t.Helper()
+		for name, s := range d.servers {
+			var log strings.Builder
+			for _, node := range s.processes() {
+				log.WriteString(node.Log()[before[node]:])
+			}
+
+			for _, line := range warning.FindAllString(log.String(), -1) {
+				if !excused.MatchString(line) {
+					d.t.Errorf("planned work has made %s log: %s", name, line)
+				}
+			}
+		}
+	}
+}
+
+// probeReadiness probes nodes as a load balancer does, until the result is called.
+func (d *workspace) probeReadiness(names ...string) (stop func()) {
+	ctx, cancel := context.WithCancel(d.t.Context())
+	var probes sync.WaitGroup
+	for _, name := range names {
+		url := d.url(name) + "/readyz"
+		probes.Go(func() {
+			for timeutil.Sleep(ctx, 100*time.Millisecond) {
+				d.status(url)
+			}
+		})
+	}
+
+	d.t.Cleanup(probes.Wait)
+	return func() {
+		cancel()
+		probes.Wait()
+	}
+}

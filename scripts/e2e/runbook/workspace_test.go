@@ -1,0 +1,246 @@
+//go:build e2e && linux
+
+package runbook
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// stepTimeout limits each step of a procedure. It is long, since the machine may be busy.
+const stepTimeout = 3 * time.Minute
+
+const config = " --config /etc/dcann/node.yaml"
+
+// voters are the nodes of the pages' examples.
+var voters = []string{"n1", "n2", "n3"}
+
+// workspace is the laptop on which the commands of the guide are typed, with the servers that they reach.
+type workspace struct {
+	t       *testing.T
+	dir     string // a short path: it holds sockets
+	dcann   string // the program that new machines get
+	subnet  int
+	nodeUID int // of the user dcann on new servers
+	servers map[string]*server
+	env     []string // further variables for all processes
+}
+
+// newWorkspace makes a workspace without servers. tags are the build tags of its program.
+func newWorkspace(t *testing.T, tags ...string) *workspace {
+	t.Helper()
+	testkit.NeedRoot(t)
+	for _, tool := range []string{"curl", "haproxy", "ip", "nsenter"} {
+		testkit.Tool(t, tool)
+	}
+
+	// The user dcann must reach the directory, and TMPDIR may be private.
+	dir, err := os.MkdirTemp("/tmp", "runbook-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Error(err)
+		}
+	})
+
+	d := &workspace{t: t, dir: dir, dcann: proc.Binary(t, tags...), nodeUID: 64123, servers: map[string]*server{}}
+	d.must(os.Chmod(dir, 0o755))
+	d.installPrograms(filepath.Join(dir, "bin"), "ssh", "scp", "boot")
+	d.must(os.Symlink(testdata("proxy.cfg"), filepath.Join(dir, "proxy.cfg")))
+	d.createNetwork()
+	return d
+}
+
+func testdata(name string) string {
+	return filepath.Join(e2e.Root(), "scripts/e2e/runbook/testdata", name)
+}
+
+// installPrograms puts dcann and scripts of testdata into a new directory.
+func (d *workspace) installPrograms(dir string, scripts ...string) {
+	d.t.Helper()
+	d.must(os.MkdirAll(dir, 0o755))
+	for _, name := range scripts {
+		proc.Output(d.t, exec.Command("install", testdata(name+".sh"), filepath.Join(dir, name)))
+	}
+
+	program := filepath.Join(dir, "dcann")
+	if os.Link(d.dcann, program) != nil { // it is on another file system
+		proc.Output(d.t, exec.Command("cp", d.dcann, program))
+	}
+	d.must(os.Chmod(program, 0o755))
+}
+
+func (d *workspace) must(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+// newGrownCluster makes a workspace with the running voters n1, n2 and n3: see grow.
+func newGrownCluster(t *testing.T) *workspace {
+	t.Helper()
+	d := newWorkspace(t)
+	d.grow()
+	return d
+}
+
+// grow founds a registry on the single node n0, joins n1, n2 and n3, and loses n0 for good. All settings still list only n0.
+func (d *workspace) grow() {
+	d.t.Helper()
+	d.growTo(voters...)
+	d.kill("n0")
+	d.await("n0 is removed", func() bool { // the removal is refused while a voter is too slow to answer
+		r := d.shell(dcannOn("n1", "cluster remove n0"))
+		return r.Code == 0 || strings.Contains(r.Stdout, "there is no node n0")
+	})
+	d.mustRun("rm -r D/n0")
+	d.awaitHealthy("n1", 3)
+}
+
+// growTo founds a registry on n0, with the first day's settings for backups, and joins these nodes.
+func (d *workspace) growTo(names ...string) {
+	d.t.Helper()
+	identity, err := age.GenerateX25519Identity()
+	d.must(err)
+	d.mustRun("dcann cluster init --dir D --country xa --log-host registry.fr.example --node n0=n0.fr.example:7500,localhost:7400 " +
+		"--set data=/var/lib/dcann --set backup-dir=/var/backups/dcann --set backup-recipients=" + identity.Recipient().String())
+	write(d.t, filepath.Join(d.dir, "D", "backup-key.txt"), identity.String())
+
+	d.boot("n0")
+	d.installSettings("n0")
+	d.start("n0")
+
+	d.boot(names...)
+	for _, name := range names {
+		d.section("Adding a voter").with("n1", "n0", "n4", name).withSetting("shutdown-delay=0s").all()
+	}
+}
+
+// installSettings copies D/NAME to its server.
+func (d *workspace) installSettings(name string) {
+	d.t.Helper()
+	d.mustRun(on(name, "install -o dcann -m 600 $PWD/D/"+name+"/* /etc/dcann/"))
+}
+
+// addReplica adds r1.
+func (d *workspace) addReplica() {
+	d.t.Helper()
+	d.boot("r1")
+	d.section("Adding a read replica").withSetting("shutdown-delay=0s").all()
+}
+
+// on returns the line that runs a command on a server.
+func on(server, command string) string { return "ssh root@" + server + domain + " " + command }
+
+// dcannOn returns the line that runs dcann on a server, with the node's user and settings.
+func dcannOn(server, arguments string) string {
+	return on(server, "runuser -u dcann -- dcann "+arguments+config)
+}
+
+// shell types a line. All that the line prints is in Stdout.
+func (d *workspace) shell(line string) proc.Result {
+	d.t.Helper()
+	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
+	defer cancel()
+	r, err := proc.Exec(ctx, d.command("bash", "-c", "exec 2>&1; set -euo pipefail; "+line))
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	return r
+}
+
+// command returns a command that runs in the workspace. If the registry cannot answer now, dcann retries for as long as an
+// operator would.
+func (d *workspace) command(name string, args ...string) *exec.Cmd {
+	const withHostNames = `mount --bind hosts /etc/hosts && exec "$@"`
+	cmd := exec.Command("unshare", append([]string{"--mount", "sh", "-c", withHostNames, "sh", name}, args...)...)
+
+	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "DCANN_") })
+	env = append(env, "DCANN_RETRY="+stepTimeout.String(), "WORKSPACE="+d.dir, "PATH="+d.dir+"/bin:"+os.Getenv("PATH")+":/usr/sbin")
+	cmd.Dir = d.dir
+	cmd.Env = append(env, d.env...)
+	return cmd
+}
+
+// mustRun types a line that must succeed, and returns its output.
+func (d *workspace) mustRun(line string) string {
+	d.t.Helper()
+	r := d.shell(line)
+	if err := r.Err(); err != nil {
+		d.t.Fatal(err)
+	}
+	return r.Stdout
+}
+
+// expectRefusal types a line that must fail with the exit code of a refusal or of wrong usage.
+func (d *workspace) expectRefusal(line, because string) {
+	d.t.Helper()
+	if r := d.shell(line); r.Code != 1 && r.Code != 2 || !strings.Contains(r.Stdout, because) {
+		d.t.Fatalf("%s\nexit code %d\n%s\nexpected to be refused, since %q", line, r.Code, r.Stdout, because)
+	}
+}
+
+func (d *workspace) await(what string, ok func() bool) {
+	d.t.Helper()
+	testkit.Within(d.t, stepTimeout, testkit.Condition(what, ok))
+}
+
+// overview returns what the operator's address of a node says of the registry. It starts no
+// process, because tests call it until something happens, and many run at once.
+func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
+	d.t.Helper()
+	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
+	defer cancel()
+	o, err := fleet.Overview(ctx, filepath.Join(d.servers[node].dir, "lib", "dcann"))
+	return o, err == nil
+}
+
+// awaitHealthy waits until the registry has this many members, all are healthy, and all but replicas have
+// their votes. Each member must also say itself that it is ready: what the leader says of a member may be
+// older than the member's last restart.
+func (d *workspace) awaitHealthy(node string, members int) (o wire.Overview) {
+	d.t.Helper()
+	d.await(fmt.Sprintf("%d healthy members, as %s sees them", members, node), func() bool {
+		var ok bool
+		if o, ok = d.overview(node); !ok || o.Leader == "" || len(o.Nodes) != members {
+			return false
+		}
+		for _, n := range o.Nodes {
+			if !n.Healthy || !n.Voter && !n.Replica || d.status(d.url(n.Name)+wire.PathReady) != http.StatusOK {
+				return false
+			}
+		}
+		return true
+	})
+	return o
+}
+
+// status returns the HTTP status of a GET, or 0 if there is no answer.
+func (d *workspace) status(url string) int {
+	client := http.Client{Timeout: 30 * time.Second}
+	res, err := client.Get(url)
+	if err != nil {
+		return 0
+	}
+	res.Body.Close()
+	return res.StatusCode
+}

@@ -1,0 +1,217 @@
+// Package repocheck checks what no single package can see of itself: which package imports which, and
+// their names (DESIGN 2); that the documents tell the truth; and that CI runs every test. It only reads files.
+package repocheck
+
+import (
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+const module = "github.com/dcann/dcann/"
+
+// light lists the packages that third parties import. They must not get the modules in heavy with them
+// (DESIGN 2).
+var (
+	light = []string{"registry/client", "registry/proof", "registry/wallet", "resolver", "resolver/company", "apps/gate"}
+	heavy = []string{
+		"github.com/hashicorp/raft", "github.com/cockroachdb/pebble", "go.etcd.io/bbolt", "github.com/labstack/echo",
+		"github.com/theupdateframework/",
+	}
+)
+
+var badNames = []string{"util", "utils", "common", "helper", "helpers", "types", "manager", "managers", "misc"}
+
+// importGraph has the packages of this module by their path below its root.
+type importGraph map[string]*pkg
+
+// pkg is what was read of a package.
+type pkg struct {
+	imports   []string // paths below the root for packages of this module, full import paths for others
+	described bool     // one of its files has a package comment
+}
+
+// TestPackagesAreNamedAndLight checks the names of all packages, and what third parties get with theirs.
+func TestPackagesAreNamedAndLight(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	if len(packages) < 10 {
+		t.Fatalf("found %d packages, want at least 10", len(packages))
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		for part := range strings.SplitSeq(name, "/") {
+			if slices.Contains(badNames, part) {
+				t.Errorf("%s: the name %q does not say what is in the package", name, part)
+			}
+		}
+	}
+
+	for _, name := range light {
+		packages.checkLight(t, name, name, map[string]bool{})
+	}
+}
+
+// chainTo returns a chain of imports from a package to one that is wanted, or nil if there is none.
+func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[string]bool) []string {
+	if wanted(name) {
+		return []string{name}
+	}
+	if h[name] == nil || seen[name] {
+		return nil
+	}
+
+	seen[name] = true
+	for _, imported := range h[name].imports {
+		if chain := h.chainTo(imported, wanted, seen); chain != nil {
+			return append([]string{name}, chain...)
+		}
+	}
+	return nil
+}
+
+// below reports whether a package is dir, or lies in it.
+func below(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
+
+func isHarness(name string) bool {
+	return below(name, "scripts") || below(name, "scripts/e2e") || below(name, "scripts/repocheck")
+}
+
+// TestProductDoesNotImportTestCode keeps the test kit out of the product, and the suites and scripts/ out of the product's tests.
+func TestProductDoesNotImportTestCode(t *testing.T) {
+	t.Parallel()
+	const kit = "internal/testkit"
+	isKit := func(name string) bool {
+		return below(name, kit) || strings.HasSuffix(name, "/gatetest") || strings.HasSuffix(name, "/storagetest")
+	}
+
+	for name, p := range readPackages(t, e2e.Root(), func(string) bool { return true }) {
+		for _, imported := range p.imports {
+			if isHarness(imported) && !isHarness(name) {
+				t.Errorf("%s or its tests import %s: move what they share to %s", name, imported, kit)
+			}
+		}
+	}
+
+	for name, p := range readImportGraph(t, e2e.Root()) {
+		for _, imported := range p.imports {
+			if isKit(imported) && !isKit(name) && !isHarness(name) {
+				t.Errorf("%s imports %s: only tests, scripts/e2e and scripts/ may use the test kit", name, imported)
+			}
+		}
+	}
+}
+
+// checkLight fails if third parties would compile a heavy module, however deep the import is.
+func (h importGraph) checkLight(t *testing.T, root, name string, seen map[string]bool) {
+	t.Helper()
+	if h[name] == nil || seen[name] {
+		return
+	}
+
+	seen[name] = true
+	for _, imported := range h[name].imports {
+		for _, prefix := range heavy {
+			if strings.HasPrefix(imported, prefix) {
+				t.Errorf("%s gets %s by way of %s: third parties import it without storage, Raft, web server or TUF (DESIGN 2)", root, imported, name)
+			}
+		}
+		h.checkLight(t, root, imported, seen)
+	}
+}
+
+// readImportGraph reads all packages below root, without their tests.
+func readImportGraph(t *testing.T, root string) importGraph {
+	t.Helper()
+	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
+}
+
+// readPackages reads the wanted Go files below root. It reads them itself, and does not run go list. The test
+// cache sees which files a test opens, but not which files its child processes open.
+func readPackages(t *testing.T, root string, wanted func(file string) bool) importGraph {
+	t.Helper()
+	h := importGraph{}
+	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if name := entry.Name(); entry.IsDir() {
+			if file != root && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") || name == "testdata" || name == "node_modules") {
+				return filepath.SkipDir
+			}
+			return nil
+		} else if !strings.HasSuffix(name, ".go") || !wanted(name) {
+			return nil
+		}
+
+		dir, err := filepath.Rel(root, filepath.Dir(file))
+		if err != nil {
+			return err
+		}
+		name := filepath.ToSlash(dir)
+		if h[name] == nil {
+			h[name] = &pkg{}
+		}
+		return h[name].add(file)
+	})
+
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// add reads one file of the package.
+func (p *pkg) add(file string) error {
+	src, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	parsed, err := parser.ParseFile(token.NewFileSet(), file, src, parser.ImportsOnly|parser.ParseComments)
+	if err != nil {
+		return err
+	}
+
+	if parsed.Doc != nil {
+		p.described = true
+	}
+	for _, spec := range parsed.Imports {
+		imported, err := strconv.Unquote(spec.Path.Value)
+		if err != nil {
+			return err
+		}
+		p.imports = append(p.imports, strings.TrimPrefix(imported, module))
+	}
+	return nil
+}
+
+// TestBackupsKnowNoCommandLine keeps the rules of backups testable without a command. Indirect imports count too.
+func TestBackupsKnowNoCommandLine(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	names := slices.Sorted(maps.Keys(packages))
+	reached := slices.DeleteFunc(names, func(name string) bool { return !below(name, "internal/backups") })
+	if len(reached) == 0 {
+		t.Fatal("there is no package internal/backups")
+	}
+
+	for i := 0; i < len(reached); i++ {
+		for _, imported := range packages[reached[i]].imports {
+			switch {
+			case below(imported, "cmd/dcann/internal/program") || below(imported, "github.com/spf13"):
+				t.Errorf("internal/backups depends on %s through %s: pass it an option instead", imported, reached[i])
+			case packages[imported] != nil && !slices.Contains(reached, imported):
+				reached = append(reached, imported)
+			}
+		}
+	}
+}

@@ -1,0 +1,156 @@
+package repocheck
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// layer is a box of the picture in ARCHITECTURE.md.
+type layer struct {
+	name  string
+	depth int // 0 for the top one
+}
+
+// layers has the layer of each path in that picture.
+type layers map[string]layer
+
+func readLayers(t *testing.T) layers {
+	t.Helper()
+	_, section, _ := strings.Cut(e2e.ReadFile(t, "ARCHITECTURE.md"), "\n## The layers\n")
+	_, picture, _ := strings.Cut(section, "```text\n")
+	picture, _, _ = strings.Cut(picture, "```")
+
+	all := layers{}
+	current := layer{depth: -1}
+	for line := range strings.Lines(picture) {
+		cells := strings.Split(line, "|")
+		if len(cells) < 3 {
+			continue
+		}
+		if name := strings.TrimSpace(cells[1]); name != "" {
+			current = layer{name, current.depth + 1}
+		}
+		for path := range strings.FieldsSeq(cells[2]) {
+			all[path] = current
+		}
+	}
+
+	if current.depth < 5 {
+		t.Fatalf("ARCHITECTURE.md has %d layers, want its picture of about eight", current.depth+1)
+	}
+	return all
+}
+
+// longestMatch returns the longest of the paths that contains a package, or "".
+func longestMatch[V any](paths map[string]V, name string) (longest string) {
+	for path := range paths {
+		if below(name, path) && len(path) > len(longest) {
+			longest = path
+		}
+	}
+	return longest
+}
+
+func TestImportsFollowLayers(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	picture := readLayers(t)
+
+	unused := maps.Clone(picture)
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		if isHarness(name) || below(name, "internal/testkit") || below(name, "docs") {
+			continue
+		}
+		path := longestMatch(picture, name)
+		if path == "" {
+			t.Errorf("%s is in no layer: move it below a path of the picture in ARCHITECTURE.md", name)
+			continue
+		}
+		delete(unused, path)
+
+		if !packages[name].described {
+			t.Errorf("%s has no package comment that says its job", name)
+		}
+		own := picture[path]
+		for _, imported := range packages[name].imports {
+			if other := picture[longestMatch(picture, imported)]; packages[imported] != nil && other.depth < own.depth {
+				t.Errorf("%s (%s) imports %s, which is in the higher layer %s", name, own.name, imported, other.name)
+			}
+			if below(name, "cmd/dcann/internal/cli") && strings.HasSuffix(imported, "cmd") {
+				t.Errorf("%s imports %s: what commands share must not know a command", name, imported)
+			}
+			if imported == "github.com/spf13/cobra" && own.depth > 0 {
+				t.Errorf("%s imports cobra: only the commands in cmd may", name)
+			}
+		}
+	}
+
+	for path := range unused {
+		t.Errorf("the picture in ARCHITECTURE.md has %s, which contains no package", path)
+	}
+}
+
+var partRow = regexp.MustCompile(`(?m)^\| (core|optional) \|([^|]*)\|`)
+
+// readParts returns the part, "core" or "optional", of each path in the first table of ARCHITECTURE.md.
+func readParts(t *testing.T) map[string]string {
+	t.Helper()
+	parts := map[string]string{}
+	for _, row := range partRow.FindAllStringSubmatch(e2e.ReadFile(t, "ARCHITECTURE.md"), -1) {
+		for _, path := range firstGroups("`([^`]+)`", row[2]) {
+			parts[path] = row[1]
+		}
+	}
+	return parts
+}
+
+// TestCoreImportsNoApplication guarantees that a maintainer can read and change the registry without the applications.
+// Indirect imports count too.
+func TestCoreImportsNoApplication(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	parts := readParts(t)
+	isApplication := func(name string) bool { return parts[longestMatch(parts, name)] == "optional" }
+
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		if isHarness(name) || below(name, "internal/testkit") || below(name, "docs") || isApplication(name) ||
+			name == "cmd/dcann" || name == "cmd/dcann/internal/root" {
+			continue
+		}
+		if longestMatch(parts, name) == "" {
+			t.Errorf("%s is neither core nor optional: add it to the first table of ARCHITECTURE.md", name)
+			continue
+		}
+		if chain := packages.chainTo(name, isApplication, map[string]bool{}); chain != nil {
+			t.Errorf("the core depends on an application (%s): move what they share into the core", strings.Join(chain, " -> "))
+		}
+	}
+}
+
+// TestGateImportsFollowItsDesign checks the order of the gate's own packages, which the table in its DESIGN.md gives.
+func TestGateImportsFollowItsDesign(t *testing.T) {
+	t.Parallel()
+	const dir = "apps/gate/internal/"
+	_, table, _ := strings.Cut(e2e.ReadFile(t, "apps/gate/DESIGN.md"), "\n| layer | packages |\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	position := func(name string) int { return strings.Index(table, "`"+strings.TrimPrefix(name, dir)+"`") }
+
+	for name, p := range readImportGraph(t, e2e.Root()) {
+		if !strings.HasPrefix(name, dir) {
+			continue
+		}
+		if position(name) < 0 {
+			t.Errorf("the table in apps/gate/DESIGN.md lacks %s", name)
+		}
+		for _, imported := range p.imports {
+			if strings.HasPrefix(imported, dir) && position(imported) < position(name) {
+				t.Errorf("%s imports %s, which comes before it in apps/gate/DESIGN.md", name, imported)
+			}
+		}
+	}
+}

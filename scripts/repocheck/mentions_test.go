@@ -1,0 +1,82 @@
+package repocheck
+
+import (
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// shippedSources has the sources of the programs, of the packages with their units, and of the files for deployment.
+var shippedSources = []string{
+	"cmd", "federation", "node", "registry", "resolver", "docs/deploy", "docs/recipes", "scripts/release",
+	"apps", "internal",
+}
+
+// pageMention matches docs/guides/keys.md, guides/keys.md after a space, runbook.md#a-full-disk, and
+// "A full disk" in docs/runbook.md. Its groups are the title, the path below docs, and the anchor.
+var pageMention = regexp.MustCompile(`(?:"([^"\\\n]+)\\?" in )?(?:\sdocs/|docs/|\s)((?:[a-z-]+/)*[a-z-]+\.md)\b(?:#([a-z0-9-]+))?`)
+
+// TestMentionedPagesExist checks each page and section of the manual that a message, a help text, a package or a comment names.
+func TestMentionedPagesExist(t *testing.T) {
+	t.Parallel()
+	root := os.DirFS(e2e.Root())
+	mentions := 0
+
+	for _, file := range shippedFiles(t, root) {
+		for line := range strings.Lines(e2e.ReadFile(t, file)) {
+			if !strings.Contains(line, ".md") {
+				continue
+			}
+			for _, m := range pageMention.FindAllStringSubmatch(line, -1) {
+				mentions++
+				anchor := m[3]
+				if m[1] != "" {
+					anchor = anchorOf(m[1])
+				}
+				checkMention(t, root, file, "docs/"+m[2], anchor)
+			}
+		}
+	}
+
+	if mentions < 100 {
+		t.Fatalf("found %d mentions of pages, want over 100", mentions)
+	}
+}
+
+func checkMention(t *testing.T, root fs.FS, file, page, anchor string) {
+	t.Helper()
+	text, err := fs.ReadFile(root, page)
+	if err != nil {
+		t.Errorf("%s names %s, which does not exist", file, page)
+	} else if anchor != "" && !slices.Contains(parseDocument(string(text)).anchors, anchor) {
+		t.Errorf("%s names the section %s, which %s does not have", file, anchor, page)
+	}
+}
+
+// shippedFiles lists the files of shippedSources, without tests and documents.
+func shippedFiles(t *testing.T, root fs.FS) (files []string) {
+	t.Helper()
+	visit := func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case slices.Contains([]string{"node_modules", "testdata", "test"}, entry.Name()) && entry.IsDir():
+			return fs.SkipDir
+		case entry.Type().IsRegular() && !strings.HasSuffix(file, "_test.go") && !strings.HasSuffix(file, ".md"):
+			files = append(files, file)
+		}
+		return nil
+	}
+
+	for _, dir := range shippedSources {
+		if err := fs.WalkDir(root, dir, visit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return files
+}

@@ -1,0 +1,119 @@
+package repocheck
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
+
+// TestFirstDayIsShort counts the commands of the first day. A line is one command, which may run through ssh or fill a
+// variable. It must hide no other: no list, pipe, script or here-document. A loop may repeat it for servers or members.
+func TestFirstDayIsShort(t *testing.T) {
+	t.Parallel()
+	var (
+		assigned = regexp.MustCompile(`^\w+=\$\((.*)\)$`)
+		loop     = regexp.MustCompile(`^(for (n|member) in [\w ]+; do|done)$`)
+		single   = regexp.MustCompile("^(ssh \\S+ )?(dcann|apt-get|scp|tar|tee|systemctl|promtool) [^;&|`(]*$")
+	)
+
+	count := 0
+	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(e2e.ReadFile(t, e2e.FirstDay), -1) {
+		for line := range strings.Lines(strings.ReplaceAll(block[1], "\\\n", "")) {
+			command := assigned.ReplaceAllString(strings.TrimSpace(line), "$1")
+			if loop.MatchString(command) {
+				continue
+			}
+			count++
+			if !single.MatchString(command) || strings.Contains(strings.ReplaceAll(command, "<<<", ""), "<<") {
+				t.Errorf("this is not one plain command: %s", line)
+			}
+		}
+	}
+
+	if count != 21 {
+		t.Errorf("%s has %d commands: it promises twenty-one, and must not have more", e2e.FirstDay, count)
+	}
+}
+
+// TestPagesHideNoCommands checks that each block names its language, and that TestPages finds every shell block.
+func TestPagesHideNoCommands(t *testing.T) {
+	t.Parallel()
+	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
+	for _, page := range e2e.Pages(t) {
+		for i, f := range fence.FindAllStringSubmatch(e2e.ReadFile(t, page), -1) {
+			indent := f[1]
+			kind := f[2]
+			if opening := i%2 == 0; opening && !slices.Contains(kinds, kind) {
+				t.Errorf("%s: block %d is of kind %q, want one of %v; sh is run", page, i/2+1, kind, kinds)
+			}
+			if kind == "sh" && indent != "" {
+				t.Errorf("%s: shell block %d is indented, so no test types it", page, i/2+1)
+			}
+		}
+	}
+}
+
+// TestIndexListsPages checks that each index leads to its pages, and the README to the registry's index and the front pages.
+func TestIndexListsPages(t *testing.T) {
+	t.Parallel()
+	const registryIndex = "docs/README.md"
+	const appsIndex = "docs/apps/README.md"
+	readme := e2e.ReadFile(t, "README.md")
+
+	for _, page := range e2e.Pages(t)[1:] {
+		if path.Dir(page) == "docs" && !strings.Contains(readme, "]("+page+")") {
+			t.Errorf("README.md has no link to %s", page)
+		}
+
+		index := registryIndex
+		if path.Dir(page) == path.Dir(appsIndex) && page != appsIndex {
+			index = appsIndex
+		}
+		target := strings.TrimPrefix(page, path.Dir(index)+"/")
+		if page != index && !strings.Contains(e2e.ReadFile(t, index), "]("+target+")") {
+			t.Errorf("%s has no link to %s", index, page)
+		}
+	}
+}
+
+// TestRoutesPageListsEveryPath checks that the table of routes has every path of openapi.yaml.
+func TestRoutesPageListsEveryPath(t *testing.T) {
+	t.Parallel()
+	page := e2e.ReadFile(t, "docs/reference/http.md")
+	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"), -1)
+	for _, route := range paths {
+		if !regexp.MustCompile("(?m)^\\| [^|]*[` ]" + regexp.QuoteMeta(route[1]) + "`").MatchString(page) {
+			t.Errorf("docs/reference/http.md: the table of routes has no row for %s", route[1])
+		}
+	}
+	if len(paths) < 20 {
+		t.Fatalf("found %d paths in openapi.yaml, want at least 20", len(paths))
+	}
+}
+
+// TestPagesNameNoCommits keeps the history of releases out of the pages that describe today's product.
+func TestPagesNameNoCommits(t *testing.T) {
+	t.Parallel()
+	releases := regexp.MustCompile(`(?m)^[0-9a-f]{7}`).FindAllString(e2e.ReadFile(t, "scripts/released/commits"), -1)
+	if len(releases) == 0 {
+		t.Fatal("scripts/released/commits lists no release")
+	}
+
+	for _, page := range e2e.Pages(t) {
+		if page == "docs/reference/performance.md" {
+			continue
+		}
+		text := e2e.ReadFile(t, page)
+		for _, commit := range releases {
+			if strings.Contains(text, commit) {
+				t.Errorf("%s names the release %s: use its number from CHANGELOG.md", page, commit)
+			}
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package repocheck
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// TestRunbookUsesOnlyStandardCommands: each command begins with dcann or with a tool that every laptop has. So it can be typed
+// as it stands.
+func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
+	t.Parallel()
+	allowed := []string{"dcann", "ssh", "scp", "for", "grep", "mkdir", "printf", "curl"}
+	for title, commands := range e2e.Procedures(t) {
+		for _, command := range commands {
+			program, _, _ := strings.Cut(command, " ")
+			if !slices.Contains(allowed, program) {
+				t.Errorf("%s: got %q, want a command that begins with one of %v", title, command, allowed)
+			}
+		}
+	}
+}
+
+// TestRunbookSuitsProduction looks for commands that would pass the suite runbook, but are wrong on a real server.
+func TestRunbookSuitsProduction(t *testing.T) {
+	t.Parallel()
+	mistakes := map[string]*regexp.Regexp{
+		"uses the laptop's copy of a node's settings":   regexp.MustCompile(`--config [A-Z]/`),
+		"deletes files in place of cluster reset":       regexp.MustCompile(`\brm `),
+		"writes a node's data as root, without runuser": regexp.MustCompile(`example dcann (restore|cluster (reset|recover))`),
+	}
+
+	for title, commands := range e2e.Procedures(t) {
+		for mistake, pattern := range mistakes {
+			if i := slices.IndexFunc(commands, pattern.MatchString); i >= 0 {
+				t.Errorf("%s: %q %s", title, commands[i], mistake)
+			}
+		}
+	}
+}
+
+// TestRunbookHasOnlyAlerts keeps planned work out of the runbook. The rules of each release link to its sections, so none may be
+// renamed; TestMentionedPagesExist checks those links.
+func TestRunbookHasOnlyAlerts(t *testing.T) {
+	t.Parallel()
+	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))
+	for _, title := range firstGroups(`(?m)^## (.*)$`, e2e.ReadFile(t, "docs/runbook.md")) {
+		if !slices.Contains(linked, anchorOf(title)) {
+			t.Errorf("docs/runbook.md: no alert links to the section %q", title)
+		}
+	}
+}
