@@ -120,19 +120,19 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		return s.cluster.Overrule(q.Witness)
 	}))
 
-	mux.Handle("POST "+wire.PathLevel, n.adminCall(func(s *session, r *http.Request) error {
-		text, err := io.ReadAll(io.LimitReader(r.Body, maxLevelBody))
+	mux.Handle("POST "+wire.PathClusterVersion, n.adminCall(func(s *session, r *http.Request) error {
+		text, err := io.ReadAll(io.LimitReader(r.Body, maxClusterVersionBody))
 		if err != nil {
 			return invalid("level: %v", err)
 		}
 
-		level, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
+		clusterVersion, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
 		if err != nil {
 			return invalid("the parameter 'level' is invalid: %v: expected a number", err)
 		}
 
-		service.NoteCall(r, "state_level", level)
-		_, err = s.cluster.SubmitLevel(r.Context(), uint32(level))
+		service.NoteCall(r, "state_level", clusterVersion)
+		_, err = s.cluster.SubmitClusterVersion(r.Context(), uint32(clusterVersion))
 		return err
 	}))
 }
@@ -301,8 +301,8 @@ func (w contextWriter) Write(p []byte) (int, error) {
 	return w.w.Write(p)
 }
 
-// maxLevelBody is the maximum size of the body of POST /level, in bytes.
-const maxLevelBody = 16
+// maxClusterVersionBody is the maximum size of the body of POST /level, in bytes.
+const maxClusterVersionBody = 16
 
 // sessionEndGrace is how long a client may take to finish its request once the session has ended. The next
 // session cannot start until all requests have finished, so a stalled client would otherwise block the node.

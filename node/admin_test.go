@@ -23,7 +23,7 @@ import (
 
 // POST /level raises the cluster version, or level. The test's node already has the highest one, so every request must be
 // refused with its reason, and must leave the level unchanged.
-func TestAdminLevel(t *testing.T) {
+func TestAdminVersion(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	admin := n.adminServer().Handler
@@ -32,17 +32,17 @@ func TestAdminLevel(t *testing.T) {
 		want       registry.Kind
 		says       string
 	}{
-		{"the one in force", fmt.Sprintln(state.MaxLevel), registry.Conflict, fmt.Sprintf("it is %d already", state.MaxLevel)},
+		{"the one in force", fmt.Sprintln(state.MaxClusterVersion), registry.Conflict, fmt.Sprintf("it is %d already", state.MaxClusterVersion)},
 		{
 			"one that this release does not know",
-			fmt.Sprint(state.MaxLevel + 1),
+			fmt.Sprint(state.MaxClusterVersion + 1),
 			registry.Invalid,
-			fmt.Sprintf("supports cluster versions up to %d", state.MaxLevel),
+			fmt.Sprintf("supports cluster versions up to %d", state.MaxClusterVersion),
 		},
 		{"no number", "newest", registry.Invalid, "expected a number"},
 		{"nothing", "", registry.Invalid, "expected a number"},
 		{"larger than any level", "4294967297", registry.Invalid, "expected a number"},
-		{"too long", strings.Repeat(" ", maxLevelBody) + "1", registry.Invalid, "expected a number"},
+		{"too long", strings.Repeat(" ", maxClusterVersionBody) + "1", registry.Invalid, "expected a number"},
 	} {
 		w := httptest.NewRecorder()
 		admin.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/level", strings.NewReader(tt.body)))
@@ -52,8 +52,8 @@ func TestAdminLevel(t *testing.T) {
 		}
 	}
 
-	if got := n.current.Load().store.Level(); got != state.MaxLevel {
-		t.Errorf("the level is %d, want %d", got, state.MaxLevel)
+	if got := n.current.Load().store.ClusterVersion(); got != state.MaxClusterVersion {
+		t.Errorf("the level is %d, want %d", got, state.MaxClusterVersion)
 	}
 }
 

@@ -252,7 +252,7 @@ var diskMetrics = []metric{
 	gauge(lastbackup.Metric, lastbackup.Help, func(v scrape) float64 { return v.node.lastBackup.Seconds() }),
 	gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, func(v scrape) float64 { return v.node.lastChanges.Seconds() }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(v scrape) float64 { return float64(v.session.store.Metrics().DiskBytes) }),
-	gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", func(v scrape) float64 { return float64(v.session.store.Level()) }),
+	gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", func(v scrape) float64 { return float64(v.session.store.ClusterVersion()) }),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(v scrape) float64 { return float64(v.session.store.NextPosition()) }),
 	gauge("dcann_log_entries", "Entries of the journal that are in the log.", func(v scrape) float64 { return float64(v.session.store.LogSize()) }),
 	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", func(v scrape) float64 {

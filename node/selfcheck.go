@@ -205,7 +205,7 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
 	case n.notary == nil && !n.config.Replica:
 		o.Notes = append(o.Notes, "the registry serves no proofs: set 'checkpoint-key' and 'log-host' on all voters")
-	case s.store.Policy() != nil && s.store.Level() < state.LogLevel:
+	case s.store.Policy() != nil && s.store.ClusterVersion() < state.VersionWithLog:
 		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")
 	}
 }

@@ -20,11 +20,11 @@ var update = flag.Bool("update", false, "write testdata/histories anew")
 // history is a file of testdata/histories. It tests one rule with complete signed texts. A file whose name
 // begins with valid has no text that is refused.
 type history struct {
-	Rule   string       `json:"rule"`
-	Policy string       `json:"policy"`         // the signed policy, in force from the beginning
-	Level  uint32       `json:"level,omitzero"` // the lowest cluster version at which the history holds
-	Steps  []step       `json:"steps"`
-	End    []finalState `json:"end,omitempty"` // how the records stand after the last step
+	Rule           string       `json:"rule"`
+	Policy         string       `json:"policy"`         // the signed policy, in force from the beginning
+	ClusterVersion uint32       `json:"level,omitzero"` // the lowest cluster version at which the history holds
+	Steps          []step       `json:"steps"`
+	End            []finalState `json:"end,omitempty"` // how the records stand after the last step
 }
 
 // step is one text that is submitted, and the result that it must have. The text is an operation, a status or

@@ -30,7 +30,7 @@ var quotaScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
 	}},
 	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself (DESIGN 6, rule 7)", func(s *scene) {
-		s.file.Level = 7
+		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "c d")))
 		for range 3 + 8 { // 3 recovers refund their quota, and 8 more use it up
@@ -48,7 +48,7 @@ var quotaScenarios = map[string]scenario{
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a")))
 	}},
 	"invalid_quota_refunds": {"six recovers a day give quota back, so a history cannot grow without end (DESIGN 6, rule 7)", func(s *scene) {
-		s.file.Level = 7
+		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a b")))

@@ -212,7 +212,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	defer st.Close()
 
 	d := manualCluster{st: st}
-	level, err := st.LevelProposal(2)
+	clusterVersion, err := st.ClusterVersionProposal(2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -261,7 +261,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	}
 
 	// Level 2 begins the first incarnation. The open stream continues in it.
-	d.apply(t, level)
+	d.apply(t, clusterVersion)
 	d.create(t)
 	firstIncarnation := st.Incarnations().Present().Number
 	if e := event(old); e.Cursor != wire.CursorAt(firstIncarnation, 2) {

@@ -2,7 +2,7 @@
 // defines the bodies and statuses, and openapi.yaml describes them. Start at server.go, which lists the routes, and continue
 // with resolution.go, which resolves a DID. shared.go has the state of all handlers, and local.go that of a node's handlers.
 //
-// A read parses its query, passes the read barrier (barrier.go), and takes the response from the cache (cache.go) or renders
+// A read parses its query, passes the read barrier (freshness.go), and takes the response from the cache (cache.go) or renders
 // it from the state (render.go, document.go). A write reads its body (body.go), parses the signed object, verifies its
 // signature, and submits it to the cluster (operations.go). Handlers return errors, and errors.go renders them.
 //

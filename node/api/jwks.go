@@ -37,8 +37,8 @@ func (s *resolveHandlers) jwks(c echo.Context) error {
 	if !known {
 		return invalid("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
 	}
-	if fresh.level == wire.Stale { // a node that is cut off may have missed a revocation
-		fresh.level = wire.Bounded
+	if fresh.consistency == wire.Stale { // a node that is cut off may have missed a revocation
+		fresh.consistency = wire.Bounded
 	}
 	return s.serveRecord(c, q, fresh, as, func(buffer []byte, v *state.View, now registry.Millis) (*rendered, error) {
 		return renderAccreditedSet(buffer, v, role, now)

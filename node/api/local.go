@@ -9,7 +9,7 @@ import (
 )
 
 // localState gives a node's handlers access to its replica and to Raft. Its methods report how fresh the replica is (asof.go),
-// validate cursors (cursor.go), and implement the read barrier (barrier.go). A resolver has no localState.
+// validate cursors (cursor.go), and implement the read barrier (freshness.go). A resolver has no localState.
 type localState struct {
 	*sharedState
 	cluster Cluster

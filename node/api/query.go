@@ -46,7 +46,7 @@ func parseQuery(raw string) (url.Values, error) {
 // readQuery is query for a read. It also accepts consistency and min_index, and returns them as freshness.
 func readQuery(r *http.Request, allowed ...string) (url.Values, freshness, error) {
 	if r.URL.RawQuery == "" {
-		return nil, freshness{level: wire.Bounded}, nil
+		return nil, freshness{consistency: wire.Bounded}, nil
 	}
 
 	q, err := query(r, append(allowed, wire.ParamConsistency, wire.ParamMinIndex)...)

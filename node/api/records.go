@@ -45,7 +45,7 @@ func (s *resolveHandlers) serveRecord(c echo.Context, q url.Values, fresh freshn
 	if err != nil {
 		return err
 	}
-	linearizable := fresh.level == wire.Linearizable
+	linearizable := fresh.consistency == wire.Linearizable
 	// The cache has only valid identifiers, so did needs no parsing for this lookup.
 	if a, ok := s.cached(registry.ID(did), as, linearizable); ok {
 		s.metrics.hits.Inc()

@@ -132,7 +132,7 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 		return err
 	}
 
-	fresh := req.noCache || req.fresh.level == wire.Linearizable
+	fresh := req.noCache || req.fresh.consistency == wire.Linearizable
 	if req.cacheable() {
 		if a, ok := s.cached(req.id, req.as, fresh); ok {
 			s.metrics.hits.Inc()

@@ -255,7 +255,7 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 	if r.noCache && !consistencyGiven {
-		r.fresh.level = wire.Linearizable // noCache asks for the newest version, which a lagging node may lack
+		r.fresh.consistency = wire.Linearizable // noCache asks for the newest version, which a lagging node may lack
 	}
 	return nil
 }

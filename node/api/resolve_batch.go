@@ -113,7 +113,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		out = &arrayStream{stream: w}
 	}
 	// On a node, lines calls resolveAll below. A resolver has its own implementation (resolver_batch.go).
-	return s.records.lines(s, c, ids, lookup{fresh: fresh.level == wire.Linearizable, hint: hint}, out, &memory)
+	return s.records.lines(s, c, ids, lookup{fresh: fresh.consistency == wire.Linearizable, hint: hint}, out, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it

@@ -37,7 +37,7 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	w.fresh = sealed || fresh.level == wire.Linearizable
+	w.fresh = sealed || fresh.consistency == wire.Linearizable
 	if _, err := p.readBarrier(r.Context(), fresh); err != nil {
 		return err
 	}

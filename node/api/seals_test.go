@@ -30,12 +30,12 @@ func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 	})
 
 	d := manualCluster{st: st}
-	level, err := st.LevelProposal(state.MaxLevel)
+	clusterVersion, err := st.ClusterVersionProposal(state.MaxClusterVersion)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	d.apply(t, level)
+	d.apply(t, clusterVersion)
 	d.installPolicy(t)
 	f := &fixture{TB: t, store: st}
 	if f.Server, err = New(Config{Heartbeat: 50 * time.Millisecond}, d, st, slog.New(slog.DiscardHandler)); err != nil {

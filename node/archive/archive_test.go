@@ -67,7 +67,7 @@ func mustNotExist(t testing.TB, fs vfs.FS, dir string) {
 }
 
 func testHeader() Header {
-	return Header{Kind: "checkpoint", Country: "qm", Node: "n1", Version: "0.1.0", Level: 1, Index: 7, Term: 2, Position: 5,
+	return Header{Kind: "checkpoint", Country: "qm", Node: "n1", Version: "0.1.0", ClusterVersion: 1, Index: 7, Term: 2, Position: 5,
 		StateHash: strings.Repeat("ab", 32), Configuration: []byte{1, 2, 3}, ConfigurationIndex: 1,
 		Created: time.Date(2026, 10, 1, 12, 0, 0, 5, time.UTC)}
 }
@@ -199,7 +199,7 @@ func TestPackageCommentExample(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", map[string]string{"a": "hi\n"})
-	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", Level: 1, Index: 9, Term: 2,
+	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", ClusterVersion: 1, Index: 9, Term: 2,
 		Position: 6, StateHash: "00ff", Configuration: []byte("cfg"), ConfigurationIndex: 1, Created: time.Unix(1790000000, 0)})
 	must(t, err)
 

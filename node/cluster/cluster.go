@@ -111,10 +111,10 @@ func (c *Cluster) ExpectWrite() (parsed func()) {
 	return backlog.done
 }
 
-// SubmitLevel raises the level (the cluster version), so that newer commands may be proposed (DESIGN 8). It works like Submit.
+// SubmitClusterVersion raises the level (the cluster version), so that newer commands may be proposed (DESIGN 8). It works like Submit.
 // The error's kind is Conflict if a member's release does not support the level, or if a member has not reported recently.
-func (c *Cluster) SubmitLevel(ctx context.Context, level uint32) (state.Result, error) {
-	return c.writes.submit(ctx, c.writes.levelSubmission(level))
+func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint32) (state.Result, error) {
+	return c.writes.submit(ctx, c.writes.clusterVersionSubmission(clusterVersion))
 }
 
 // ReadIndex is the barrier for a linearizable read. It returns nil when the state shows everything that any node acknowledged

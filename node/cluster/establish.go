@@ -65,7 +65,7 @@ func (l *leadership) establish() {
 		return
 	}
 
-	if !l.raiseInitialLevel(ctx) {
+	if !l.raiseInitialClusterVersion(ctx) {
 		return
 	}
 	if err := l.beginIncarnation(ctx); err != nil {
@@ -101,20 +101,20 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 	return false
 }
 
-// raiseInitialLevel raises an empty registry to the highest level (cluster version), so that it needs no upgrade. It reports
+// raiseInitialClusterVersion raises an empty registry to the highest level (cluster version), so that it needs no upgrade. It reports
 // whether establish may continue.
 //
 // It first waits until all members have confirmed that they support the level. If one does not within Config.ReportWait, the
 // registry starts at its current level, and an operator raises it later.
-func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
+func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	store := l.data.State
 	isEmpty := store.NextPosition() == 0 && store.Policy() == nil
-	if !isEmpty || store.Level() >= state.MaxLevel {
+	if !isEmpty || store.ClusterVersion() >= state.MaxClusterVersion {
 		return true
 	}
 
 	var waited lifecycle.Stopwatch
-	for !l.allSupportMaxLevel() {
+	for !l.allSupportMaxClusterVersion() {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
@@ -127,7 +127,7 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 		}
 	}
 
-	p, err := store.LevelProposal(state.MaxLevel)
+	p, err := store.ClusterVersionProposal(state.MaxClusterVersion)
 	if err != nil {
 		return false
 	}
@@ -135,10 +135,10 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 	return err == nil
 }
 
-// allSupportMaxLevel reports whether every member supports state.MaxLevel. Members state that in their regular status reports.
+// allSupportMaxClusterVersion reports whether every member supports state.MaxClusterVersion. Members state that in their regular status reports.
 // A member without such a report is asked directly: a founding member that missed the first election does not run Raft yet, and
 // so sends no reports.
-func (l *leadership) allSupportMaxLevel() bool {
+func (l *leadership) allSupportMaxClusterVersion() bool {
 	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.HeartbeatTimeout)
 	defer cancel()
 
@@ -146,14 +146,14 @@ func (l *leadership) allSupportMaxLevel() bool {
 	for _, member := range l.raft.Members().Servers {
 		name := string(member.ID)
 		r := reports[name]
-		reportedSupport := r.MaxLevel >= state.MaxLevel && time.Since(r.At) <= report.MaxAge
+		reportedSupport := r.MaxClusterVersion >= state.MaxClusterVersion && time.Since(r.At) <= report.MaxAge
 		if name == l.cfg.Name || reportedSupport {
 			continue
 		}
 
 		var hello startup.HelloReply
 		err := l.others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
-		if err != nil || hello.MaxLevel < state.MaxLevel {
+		if err != nil || hello.MaxClusterVersion < state.MaxClusterVersion {
 			return false
 		}
 	}
@@ -166,8 +166,8 @@ func (l *leadership) allSupportMaxLevel() bool {
 // the positions of lost ones. The incarnation is a generation number that lets clients tell the two apart, so it has to change
 // before the first write.
 func (l *leadership) beginIncarnation(ctx context.Context) error {
-	const incarnationLevel = 2 // the first level that has incarnations
-	if l.data.State.Level() < incarnationLevel {
+	const versionWithTimelines = 2 // the first level that has incarnations
+	if l.data.State.ClusterVersion() < versionWithTimelines {
 		return nil
 	}
 

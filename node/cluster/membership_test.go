@@ -343,11 +343,11 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.makeLeader("n1")
-		expectRefusal := func(what string, level uint32, parts ...string) {
+		expectRefusal := func(what string, clusterVersion uint32, parts ...string) {
 			t.Helper()
 			var err error
 			testkit.Eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
-				err = leader.writes.checkLevel(level)
+				err = leader.writes.checkClusterVersion(clusterVersion)
 				return err != nil && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(err.Error(), part) })
 			})
 			if !errors.Is(err, registry.Conflict) {
@@ -355,18 +355,18 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 			}
 		}
 		testkit.Eventually(t, "all know the present level", func() bool {
-			return leader.writes.checkLevel(state.MaxLevel) == nil
+			return leader.writes.checkClusterVersion(state.MaxClusterVersion) == nil
 		})
-		expectRefusal("a level to come", state.MaxLevel+1, " runs release ", fmt.Sprintf("cluster versions up to %d:", state.MaxLevel))
+		expectRefusal("a level to come", state.MaxClusterVersion+1, " runs release ", fmt.Sprintf("cluster versions up to %d:", state.MaxClusterVersion))
 
 		f.server("n3").halt()
-		expectRefusal("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
+		expectRefusal("n3 is silent", state.MaxClusterVersion, "node n3 has not been heard from lately")
 		leader.reports.Forget("n3")
-		expectRefusal("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
+		expectRefusal("n3 was never heard", state.MaxClusterVersion, "node n3 has not been heard from lately")
 
 		// Now n3 reports an old release. The report is dated an hour ahead, so that it does not expire during the test.
 		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
-		expectRefusal("n3 is of old", state.MaxLevel, "node n3 runs release of old, which supports cluster versions up to 0:")
+		expectRefusal("n3 is of old", state.MaxClusterVersion, "node n3 runs release of old, which supports cluster versions up to 0:")
 	})
 }
 

@@ -57,13 +57,13 @@ func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
 // localOverview builds the overview from this node's configuration and from the reports that it has received.
 func (c *Cluster) localOverview() wire.Overview {
 	overview := wire.Overview{
-		Node:       c.cfg.Name,
-		Leader:     c.raft.LeaderName(),
-		Term:       c.raft.CurrentTerm(),
-		Commit:     max(c.raft.CommitIndex(), c.machine.Applied()),
-		Level:      c.data.State.Level(),
-		Sicknesses: make(map[string][]wire.Sickness),
-		Removed:    c.self.IsRemoved(),
+		Node:           c.cfg.Name,
+		Leader:         c.raft.LeaderName(),
+		Term:           c.raft.CurrentTerm(),
+		Commit:         max(c.raft.CommitIndex(), c.machine.Applied()),
+		ClusterVersion: c.data.State.ClusterVersion(),
+		Sicknesses:     make(map[string][]wire.Sickness),
+		Removed:        c.self.IsRemoved(),
 	}
 
 	// Only the leader knows most reasons for this warning, and the operator may ask any node.
@@ -123,7 +123,7 @@ func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview)
 	age := time.Since(r.At)
 	node.Heard = new(age.Milliseconds()) // how long ago the member last reported
 	node.Version = r.Version
-	node.MaxLevel = r.MaxLevel
+	node.MaxClusterVersion = r.MaxClusterVersion
 	node.Replica = r.Replica && !node.Voter
 
 	node.Applied = r.Applied

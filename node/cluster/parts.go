@@ -288,7 +288,7 @@ func (c *Cluster) buildMembership() {
 		Raft:           c.raft,
 		Links:          c.others.Links,
 		Hello:          c.duplicates.Hello,
-		Level:          c.data.State.Level,
+		ClusterVersion: c.data.State.ClusterVersion,
 		RecoveryRecord: c.data.RecoveryRecord,
 	}
 	c.changer = &membership.Changer{

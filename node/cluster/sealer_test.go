@@ -111,7 +111,7 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 		if err := peerrpc.Decode(request, &sent); err != nil {
 			return nil, err
 		}
-		sent.MaxLevel = min(sent.MaxLevel, l.known.Load())
+		sent.MaxClusterVersion = min(sent.MaxClusterVersion, l.known.Load())
 		var err error
 		if request, err = peerrpc.Encode(sent); err != nil {
 			return nil, err
@@ -121,7 +121,7 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 	answer, err := l.Links.Call(ctx, name, method, request)
 	var hello startup.HelloReply
 	if method == peerrpc.MethodHello && err == nil && peerrpc.Open(answer, &hello) == nil {
-		hello.MaxLevel = min(hello.MaxLevel, l.known.Load())
+		hello.MaxClusterVersion = min(hello.MaxClusterVersion, l.known.Load())
 		return peerrpc.Reply(hello, nil)
 	}
 	return answer, err
@@ -132,22 +132,22 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		known := new(atomic.Uint32)
-		known.Store(state.LogLevel - 1)
+		known.Store(state.VersionWithLog - 1)
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.Net = earlierRelease{c.Net, known}
 			c.ReportWait = time.Second
 		})
 
-		raise := func(level uint32) {
+		raise := func(clusterVersion uint32) {
 			t.Helper()
 			testkit.Eventually(t, "a higher level", func() bool {
-				_, err := f.waitSettled().SubmitLevel(timeoutContext(t), level)
+				_, err := f.waitSettled().SubmitClusterVersion(timeoutContext(t), clusterVersion)
 				return err == nil || strings.Contains(err.Error(), "already")
 			})
 		}
 
 		// Write at the last cluster version (level) without a transparency log.
-		raise(state.LogLevel - 1)
+		raise(state.VersionWithLog - 1)
 		before := f.createPassports("n1", 50)
 		if count := f.waitSettled().seals(t); count != 0 {
 			t.Fatalf("%d seals before the level of the log, want 0", count)
@@ -175,8 +175,8 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 			}
 		}()
 
-		known.Store(state.MaxLevel)
-		raise(state.MaxLevel)
+		known.Store(state.MaxClusterVersion)
+		raise(state.MaxClusterVersion)
 		f.mustSeal()
 		close(stop)
 		during := <-writing

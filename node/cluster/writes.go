@@ -83,24 +83,24 @@ func priorityOf(object registry.Signed) health.Priority {
 	return health.Ordinary
 }
 
-// levelSubmission returns the submission that raises the level, which is the cluster version.
-func (w *writes) levelSubmission(level uint32) submission {
+// clusterVersionSubmission returns the submission that raises the level, which is the cluster version.
+func (w *writes) clusterVersionSubmission(clusterVersion uint32) submission {
 	return submission{
-		kind:  state.LevelCommand,
-		bytes: func() []byte { return binary.BigEndian.AppendUint32(nil, level) },
+		kind:  state.ClusterVersionCommand,
+		bytes: func() []byte { return binary.BigEndian.AppendUint32(nil, clusterVersion) },
 		validate: func(registry.Millis) (state.Proposal, *state.Result, error) {
-			p, err := w.state.LevelProposal(level)
+			p, err := w.state.ClusterVersionProposal(clusterVersion)
 			if err != nil {
 				return p, nil, err
 			}
-			return p, nil, w.checkLevel(level)
+			return p, nil, w.checkClusterVersion(clusterVersion)
 		},
 	}
 }
 
-// checkLevel returns an error unless all members are ready for the level.
-func (w *writes) checkLevel(level uint32) error {
-	return membership.CheckLevel(level, w.cfg.Name, w.state.Unlogged(), w.raft.Members(), w.reports.All(), time.Now())
+// checkClusterVersion returns an error unless all members are ready for the level.
+func (w *writes) checkClusterVersion(clusterVersion uint32) error {
+	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.Unlogged(), w.raft.Members(), w.reports.All(), time.Now())
 }
 
 // submit writes s, on this node or through the leader. If there is no leader, it waits for one.

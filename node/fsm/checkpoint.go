@@ -104,7 +104,7 @@ func describe(h *archive.Header, st *state.Store) {
 	_, h.Term = st.Applied()
 	h.Configuration, h.ConfigurationIndex = st.Configuration()
 	h.Position = st.NextPosition()
-	h.Level = st.Level()
+	h.ClusterVersion = st.ClusterVersion()
 	h.Created = time.Now().UTC()
 
 	if p := st.Policy(); p != nil {

@@ -38,10 +38,10 @@ type passport struct {
 }
 
 // newChronicle returns a registry with a policy and one checkpoint.
-func newChronicle(t *testing.T, level uint32) *chronicle {
+func newChronicle(t *testing.T, clusterVersion uint32) *chronicle {
 	c := &chronicle{history: &history{hashes: map[uint64]string{}, key: newKey(t)}, t: t, store: openState(t),
 		now: registry.MillisOf(timeOf(1)), accreditation: testkit.Key(), logKey: testkit.Key()}
-	raise, err := c.store.LevelProposal(level)
+	raise, err := c.store.ClusterVersionProposal(clusterVersion)
 	check(t, err)
 	c.add(raise.Command())
 	c.incarnation = fmt.Sprintf("%x", c.store.Incarnations().Present().Name)

@@ -49,9 +49,9 @@ type history struct {
 func newHistory(t *testing.T) *history {
 	h := &history{hashes: map[uint64]string{}, key: newKey(t)}
 	store := openState(t)
-	level, err := store.LevelProposal(state.MaxLevel)
+	clusterVersion, err := store.ClusterVersionProposal(state.MaxClusterVersion)
 	check(t, err)
-	h.apply(t, store, level)
+	h.apply(t, store, clusterVersion)
 	h.incarnation = fmt.Sprintf("%x", store.Incarnations().Present().Name)
 
 	signer := testkit.Key()

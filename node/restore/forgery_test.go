@@ -15,8 +15,8 @@ import (
 )
 
 // honestChronicle returns a random history, in which writes also stand between seals and their checkpoints.
-func honestChronicle(t *testing.T, random *rand.Rand, level uint32) *chronicle {
-	c := newChronicle(t, level)
+func honestChronicle(t *testing.T, random *rand.Rand, clusterVersion uint32) *chronicle {
+	c := newChronicle(t, clusterVersion)
 	write := func() {
 		switch n := random.IntN(6); {
 		case n == 0:

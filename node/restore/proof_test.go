@@ -14,7 +14,7 @@ import (
 )
 
 func TestRecoveryPointIsLastCheckpoint(t *testing.T) {
-	c := newChronicle(t, state.MaxLevel)
+	c := newChronicle(t, state.MaxClusterVersion)
 	c.add(c.operation(nil))
 	sealed := c.publish()
 	c.add(c.operation(c.passports[0]))
@@ -27,7 +27,7 @@ func TestRecoveryPointIsLastCheckpoint(t *testing.T) {
 }
 
 func TestUnknownKeyIsRefused(t *testing.T) {
-	c := newChronicle(t, state.MaxLevel)
+	c := newChronicle(t, state.MaxClusterVersion)
 	f := c.restoreWith(testkit.Key())
 	expectRefusal(t, f, "does not know", "--trust", "--unverified")
 
@@ -65,7 +65,7 @@ func TestFilesWithoutCheckpointNeedUnverified(t *testing.T) {
 func TestPolicyKeysFollowSignatures(t *testing.T) {
 	clerk := testkit.Key()
 	for name, trusted := range map[string]bool{"the operator": true, "a restricted key": false, "another operator": false} {
-		c := newChronicle(t, state.MaxLevel)
+		c := newChronicle(t, state.MaxClusterVersion)
 		first := c.store.Policy()
 		c.add(c.policy(c.accreditation, func(p *registry.Policy) {
 			p.Accreditation = append(slices.Clone(p.Accreditation), clerk.Public().Multikey())
@@ -155,7 +155,7 @@ func TestBadEntryUnderTrustedCheckpointIsRestored(t *testing.T) {
 }
 
 func TestAdvisedUntilOpensNoRefusedFile(t *testing.T) {
-	c := newChronicle(t, state.MaxLevel)
+	c := newChronicle(t, state.MaxClusterVersion)
 	good := c.add(c.operation(nil))
 	c.now -= 5000
 	c.add(c.operation(nil)) // valid, and backdated
@@ -169,7 +169,7 @@ func TestAdvisedUntilOpensNoRefusedFile(t *testing.T) {
 }
 
 func TestRestoreEndsBeforeWriteThatNeedsCheckpoint(t *testing.T) {
-	c := newChronicle(t, state.MaxLevel)
+	c := newChronicle(t, state.MaxClusterVersion)
 	first := c.add(c.zone())
 	sealIndex := c.add(seal())
 	sealed := c.now
@@ -201,7 +201,7 @@ func TestRestoreEndsBeforeWriteThatNeedsCheckpoint(t *testing.T) {
 
 // A busy leader puts a seal and its clients' writes into one entry.
 func TestRestoreEndsAtSealWithinEntry(t *testing.T) {
-	c := newChronicle(t, state.MaxLevel)
+	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
 		c.add(c.zone(), seal(), c.zone())
 		c.add(c.checkpoint(c.logKey))

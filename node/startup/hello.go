@@ -33,9 +33,9 @@ type HelloReply struct {
 	// false, it lists the peers that the node has learned of from others.
 	Voters []peerrpc.Peer `cbor:"5,keyasint,omitempty"`
 
-	Level    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state (DESIGN 8)
-	MaxLevel uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
-	Version  string `cbor:"8,keyasint,omitempty"` // the node's software version
+	ClusterVersion    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state (DESIGN 8)
+	MaxClusterVersion uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
+	Version           string `cbor:"8,keyasint,omitempty"` // the node's software version
 
 	// Reached is the last entry that the caller is known to have applied. If the caller's data end before that entry,
 	// they were rolled back: replaced by an older copy.
@@ -61,7 +61,7 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 	restored, err := o.data.restoreRecord()
 	answer := HelloReply{
 		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
-		Level: o.data.State.Level(), MaxLevel: state.MaxLevel, Version: o.cfg.Version, Voters: o.learned.all(),
+		ClusterVersion: o.data.State.ClusterVersion(), MaxClusterVersion: state.MaxClusterVersion, Version: o.cfg.Version, Voters: o.learned.all(),
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()

@@ -151,9 +151,9 @@ func skipped(e *Entry) ([]Result, error) {
 // the reason is in Result.Err.
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
-	if spec == nil || spec.level > a.counters.Level {
+	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
 		// A newer release would first have raised the level, and this node would have stopped there.
-		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.Level))
+		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
 	outdated, err := a.pinsChanged(c.Pins)

@@ -31,8 +31,8 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 		t.Errorf("after the refusal: Policy() = %v, want nil", s.Policy())
 	case s.NextPosition() != 0:
 		t.Errorf("after the refusal: NextPosition() = %v, want 0", s.NextPosition())
-	case s.Level() != 1:
-		t.Errorf("after the refusal: Level() = %v, want 1", s.Level())
+	case s.ClusterVersion() != 1:
+		t.Errorf("after the refusal: Level() = %v, want 1", s.ClusterVersion())
 	}
 }
 
@@ -299,7 +299,7 @@ func TestStandingOfOrganisations(t *testing.T) {
 }
 
 // The store keeps Raft's membership configuration, but outside the state hash.
-func TestConfigurationAndLevel(t *testing.T) {
+func TestConfigurationAndVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	_, before := fx.store.StateHash()
@@ -332,11 +332,11 @@ func TestConfigurationAndLevel(t *testing.T) {
 		t.Errorf("after SetConfiguration: index = %v, want 41", index)
 	}
 
-	// The level is the cluster version. The fixture is at MaxLevel, and can go neither beyond it nor back.
-	if _, err := fx.store.LevelProposal(MaxLevel + 1); !errors.Is(err, registry.Invalid) {
+	// The level is the cluster version. The fixture is at MaxClusterVersion, and can go neither beyond it nor back.
+	if _, err := fx.store.ClusterVersionProposal(MaxClusterVersion + 1); !errors.Is(err, registry.Invalid) {
 		t.Errorf("proposing an unknown level: got %v, want invalid", err)
 	}
-	if _, err := fx.store.LevelProposal(1); !errors.Is(err, registry.Conflict) {
+	if _, err := fx.store.ClusterVersionProposal(1); !errors.Is(err, registry.Conflict) {
 		t.Errorf("proposing a lower level: got %v, want a conflict", err)
 	}
 }

@@ -86,7 +86,7 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 	if cur.policy == nil {
 		return nil, nil, noPolicy()
 	}
-	if err := checkAdditions(additions, a.update, cur.counters.Level); err != nil {
+	if err := checkAdditions(additions, a.update, cur.counters.ClusterVersion); err != nil {
 		return nil, nil, err
 	}
 

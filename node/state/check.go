@@ -66,10 +66,10 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 			o.Message().Header().Typ)
 	case cur.policy == nil && spec.command != PolicyCommand:
 		return Proposal{}, nil, noPolicy()
-	case spec.level > cur.counters.Level:
-		return Proposal{}, nil, levelTooLow(spec.name, spec.level, cur.counters.Level)
+	case spec.clusterVersion > cur.counters.ClusterVersion:
+		return Proposal{}, nil, clusterVersionTooLow(spec.name, spec.clusterVersion, cur.counters.ClusterVersion)
 	}
-	if err := checkAdditions(additions, o, cur.counters.Level); err != nil {
+	if err := checkAdditions(additions, o, cur.counters.ClusterVersion); err != nil {
 		return Proposal{}, nil, err
 	}
 
@@ -112,19 +112,19 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	return Proposal{c}, nil, nil
 }
 
-// LevelProposal returns a proposal to raise the level. Propose it only when every member supports the level:
+// ClusterVersionProposal returns a proposal to raise the level. Propose it only when every member supports the level:
 // a node that does not support it stops. The error's kind is Invalid for a level that this release does not
 // know, and Conflict for a level that is not above the current one.
-func (s *Store) LevelProposal(level uint32) (Proposal, error) {
-	switch now := s.Level(); {
-	case level > MaxLevel:
+func (s *Store) ClusterVersionProposal(clusterVersion uint32) (Proposal, error) {
+	switch now := s.ClusterVersion(); {
+	case clusterVersion > MaxClusterVersion:
 		return Proposal{}, registry.Errorf(registry.Invalid, "cannot upgrade to cluster version %d: "+
-			"this release supports cluster versions up to %d", level, MaxLevel)
-	case level <= now:
+			"this release supports cluster versions up to %d", clusterVersion, MaxClusterVersion)
+	case clusterVersion <= now:
 		return Proposal{}, registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: it is %d already",
-			level, now)
+			clusterVersion, now)
 	}
-	return Proposal{Command{Type: LevelCommand, Bytes: levelBytes(level)}}, nil
+	return Proposal{Command{Type: ClusterVersionCommand, Bytes: clusterVersionBytes(clusterVersion)}}, nil
 }
 
 // TickProposal returns an empty proposal. Its Raft entry triggers the scheduled work that is due (Store.DueTick).

@@ -11,13 +11,13 @@ import (
 // This file looks up how each type of Raft command is handled, and applies the two commands that maintain the cluster:
 // raising the level (the cluster version), and the tick.
 
-// commandSpec describes how the state machine handles one type of command. The table commands (level.go) has one
+// commandSpec describes how the state machine handles one type of command. The table commands (version.go) has one
 // spec for each type.
 type commandSpec struct {
-	command CommandType
-	name    string // what the command carries, for error messages
-	level   uint32 // the lowest level that allows the command; at a lower level, applying it stops the node
-	apply   func(*applier, *Command) (Result, error)
+	command        CommandType
+	name           string // what the command carries, for error messages
+	clusterVersion uint32 // the lowest level that allows the command; at a lower level, applying it stops the node
+	apply          func(*applier, *Command) (Result, error)
 
 	// The remaining fields are set only for commands that carry a signed object.
 
@@ -64,22 +64,22 @@ func CommandFor(o registry.Signed) CommandType {
 	return CommandOf(o.Message().Header().Typ)
 }
 
-// applyLevel raises the level (the cluster version), and runs the migration of each level that it passes.
-func (a *applier) applyLevel(c *Command) (Result, error) {
+// applyClusterVersion raises the level (the cluster version), and runs the migration of each level that it passes.
+func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	if len(c.Bytes) != 4 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command to raise the cluster version is malformed: it has %d bytes: "+
 			"expected 4", len(c.Bytes)))
 	}
-	level := binary.BigEndian.Uint32(c.Bytes)
+	clusterVersion := binary.BigEndian.Uint32(c.Bytes)
 	switch {
-	case level > MaxLevel:
-		return Result{}, &UnknownVersionError{"level", uint64(level), MaxLevel}
-	case level <= a.counters.Level:
-		return Result{Known: true, Seq: uint64(a.counters.Level)}, nil
+	case clusterVersion > MaxClusterVersion:
+		return Result{}, &UnknownVersionError{"level", uint64(clusterVersion), MaxClusterVersion}
+	case clusterVersion <= a.counters.ClusterVersion:
+		return Result{Known: true, Seq: uint64(a.counters.ClusterVersion)}, nil
 	}
 
-	before := a.counters.Level
-	a.counters.Level = level
+	before := a.counters.ClusterVersion
+	a.counters.ClusterVersion = clusterVersion
 
 	// From level 2 on, the journal has incarnations: each restore from a backup begins a new one, at the point where
 	// the histories diverge. The first incarnation has no predecessor, and simply begins here.
@@ -89,16 +89,16 @@ func (a *applier) applyLevel(c *Command) (Result, error) {
 		}
 	}
 
-	// From namesLevel on, searches for organisations ignore accents. Schedule a rewrite of the whole index of names;
+	// From versionWithNames on, searches for organisations ignore accents. Schedule a rewrite of the whole index of names;
 	// the zero ref sorts before every organisation.
-	if before < namesLevel && level >= namesLevel {
+	if before < versionWithNames && clusterVersion >= versionWithNames {
 		if err := a.refoldFrom(ref{}); err != nil {
 			return Result{}, err
 		}
 	}
 
-	// From LogLevel on, each policy has a journal entry, so that clients can verify it. Add one for the policy in force.
-	if before < LogLevel && level >= LogLevel && a.pending.policy != nil {
+	// From VersionWithLog on, each policy has a journal entry, so that clients can verify it. Add one for the policy in force.
+	if before < VersionWithLog && clusterVersion >= VersionWithLog && a.pending.policy != nil {
 		message, err := policyMessage(a.w, a.counters.Policy)
 		if err != nil {
 			return Result{}, err
@@ -107,7 +107,7 @@ func (a *applier) applyLevel(c *Command) (Result, error) {
 			return Result{}, err
 		}
 	}
-	return Result{Seq: uint64(level)}, nil
+	return Result{Seq: uint64(clusterVersion)}, nil
 }
 
 // applyTick does nothing. The command exists because every Raft entry runs the scheduled work that is due.
@@ -119,5 +119,7 @@ func (a *applier) applyTick(c *Command) (Result, error) {
 	return Result{}, nil
 }
 
-// levelBytes encodes the content of a LevelCommand.
-func levelBytes(level uint32) []byte { return binary.BigEndian.AppendUint32(nil, level) }
+// clusterVersionBytes encodes the content of a ClusterVersionCommand.
+func clusterVersionBytes(clusterVersion uint32) []byte {
+	return binary.BigEndian.AppendUint32(nil, clusterVersion)
+}

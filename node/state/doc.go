@@ -30,7 +30,7 @@
 // DESIGN.md in this directory lists the rows and the invariants. "DESIGN 8" in a comment means section 8 of
 // registry/DESIGN.md. Start reading at Store (store.go) and ApplyBatch (apply.go). Then:
 //
-//   - level.go has the table of all commands, and signed.go the common path of signed objects;
+//   - version.go has the table of all commands, and signed.go the common path of signed objects;
 //   - validate.go validates operations, and operation.go applies them;
 //   - status.go, acceptance.go and policy.go validate and apply the other signed objects;
 //   - writer.go buffers and hashes writes;

@@ -28,7 +28,7 @@ func noZone(country registry.Country) (*proof.Trust, error) {
 
 // Federated reports whether the registry currently accepts arrivals and statements of foreign providers.
 func (s *Store) Federated() bool {
-	if s.Level() < federationLevel || s.Policy() == nil {
+	if s.ClusterVersion() < versionWithFederation || s.Policy() == nil {
 		return false
 	}
 	_, err := s.rootZone(s.Policy().Country)
@@ -230,7 +230,7 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 // signer has not signed a policy here before.
 func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
 	trust, err := in.zone(in.policy.Country)
-	if err != nil || in.counters.Level < federationLevel || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {
+	if err != nil || in.counters.ClusterVersion < versionWithFederation || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {
 		return false, nil
 	}
 

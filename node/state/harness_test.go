@@ -86,20 +86,20 @@ func newFixture(t *testing.T) *fixture {
 // fixtureOn is like newFixture, on a store that the caller opens and closes.
 func fixtureOn(t failer, s *Store) *fixture {
 	t.Helper()
-	fx := fixtureAtLevel1(t, s, testkit.Key())
-	fx.raiseToMaxLevel()
+	fx := fixtureAtVersion1(t, s, testkit.Key())
+	fx.raiseToMaxClusterVersion()
 	return fx
 }
 
-// raiseToMaxLevel raises the state to the newest level.
-func (fx *fixture) raiseToMaxLevel() {
+// raiseToMaxClusterVersion raises the state to the newest level.
+func (fx *fixture) raiseToMaxClusterVersion() {
 	fx.t.Helper()
-	p, err := fx.store.LevelProposal(MaxLevel)
+	p, err := fx.store.ClusterVersionProposal(MaxClusterVersion)
 	fx.mustSucceed(fx.submit(p, nil, err))
 }
 
-// fixtureAtLevel1 returns a fixture with a policy, at the level of the first release.
-func fixtureAtLevel1(t failer, s *Store, acc jws.PrivateKey) *fixture {
+// fixtureAtVersion1 returns a fixture with a policy, at the level of the first release.
+func fixtureAtVersion1(t failer, s *Store, acc jws.PrivateKey) *fixture {
 	t.Helper()
 	fx := &fixture{t: t, store: s, now: start, accreditationKey: acc}
 	p := registry.DefaultPolicy(testCountry)

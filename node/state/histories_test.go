@@ -124,20 +124,20 @@ func playHistories(t *testing.T, oneIn int) {
 		t.Fatalf("found %d histories (%v), want at least 100", len(files), err)
 	}
 
-	for level := uint32(firstLevel); level <= MaxLevel; level++ {
-		golden := loadGoldenHashes(t, level)
+	for clusterVersion := uint32(firstClusterVersion); clusterVersion <= MaxClusterVersion; clusterVersion++ {
+		golden := loadGoldenHashes(t, clusterVersion)
 		for i, path := range files {
-			if level < MaxLevel && (i+int(level))%oneIn != 0 && !*update {
+			if clusterVersion < MaxClusterVersion && (i+int(clusterVersion))%oneIn != 0 && !*update {
 				continue
 			}
 			h := readHistory(t, path)
-			if level < h.Level {
+			if clusterVersion < h.Level {
 				continue
 			}
 
-			t.Run(fmt.Sprintf("level %d, %s", level, filepath.Base(path)), func(t *testing.T) {
+			t.Run(fmt.Sprintf("level %d, %s", clusterVersion, filepath.Base(path)), func(t *testing.T) {
 				t.Parallel()
-				golden.compare(t, filepath.Base(path), playHistory(t, h, level))
+				golden.compare(t, filepath.Base(path), playHistory(t, h, clusterVersion))
 			})
 		}
 	}
@@ -147,15 +147,15 @@ var update = flag.Bool("update", false, "add the hashes that testdata/level-*.js
 
 // goldenHashes holds the state hash after each history at one level. All releases must reach the same hashes.
 type goldenHashes struct {
-	mu     sync.Mutex
-	level  uint32
-	hashes map[string]string
+	mu             sync.Mutex
+	clusterVersion uint32
+	hashes         map[string]string
 }
 
 // loadGoldenHashes loads the hashes of a level. With -update, it writes them back when the test ends.
-func loadGoldenHashes(t *testing.T, level uint32) *goldenHashes {
-	w := &goldenHashes{level: level, hashes: make(map[string]string)}
-	goldenFile := fmt.Sprintf("testdata/level-%d.json", level)
+func loadGoldenHashes(t *testing.T, clusterVersion uint32) *goldenHashes {
+	w := &goldenHashes{clusterVersion: clusterVersion, hashes: make(map[string]string)}
+	goldenFile := fmt.Sprintf("testdata/level-%d.json", clusterVersion)
 	if *update {
 		t.Cleanup(func() {
 			text, err := json.MarshalIndent(w.hashes, "", "\t")
@@ -183,7 +183,7 @@ func (w *goldenHashes) compare(t *testing.T, history, hash string) {
 	} else if w.hashes[history] != hash {
 		t.Errorf("the state hash at level %d is %s, want %q as in earlier releases. "+
 			"A changed rule belongs to a new level (DESIGN.md, Cluster versions); -update adds the hash of a new history",
-			w.level, hash, w.hashes[history])
+			w.clusterVersion, hash, w.hashes[history])
 	}
 }
 
@@ -195,7 +195,7 @@ func readHistory(t *testing.T, path string) (h history) {
 }
 
 // playHistory plays a history, and returns the state hash at its end.
-func playHistory(t *testing.T, h history, level uint32) string {
+func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 	s, err := Open("state", Options{FS: vfs.NewMem(), CacheBytes: 4 << 20, MemTableBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
@@ -205,7 +205,7 @@ func playHistory(t *testing.T, h history, level uint32) string {
 	// Set the policy and the level just before the first step.
 	p := &player{s: s}
 	founded := h.Steps[0].Time - 1
-	if level >= LogLevel {
+	if clusterVersion >= VersionWithLog {
 		founded-- // the entry that raises the level takes a millisecond of registry time, too
 	}
 
@@ -213,8 +213,8 @@ func playHistory(t *testing.T, h history, level uint32) string {
 	if _, err := p.submit(founded, c, known, err); err != nil {
 		t.Fatal(err)
 	}
-	if level > firstLevel {
-		c, err := s.LevelProposal(level)
+	if clusterVersion > firstClusterVersion {
+		c, err := s.ClusterVersionProposal(clusterVersion)
 		if _, err := p.submit(h.Steps[0].Time-1, c, nil, err); err != nil {
 			t.Fatal(err)
 		}
@@ -273,15 +273,15 @@ func playHistory(t *testing.T, h history, level uint32) string {
 }
 
 // A release that knows only level 6 cannot read these records, and would stop if one were committed.
-func TestBoundsAndLocalhostAreRefusedBelowLevel7(t *testing.T) {
+func TestBoundsAndLocalhostAreRefusedBelowVersion7(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
 		h := readHistory(t, filepath.Join("..", "..", "registry", "testdata", "histories", name))
 		for i, st := range h.Steps {
 			op, err := registry.ParseOperation([]byte(st.Operation))
 			must(t, err)
-			if err := checkAdditions(additions, op, grantsLevel-1); !errors.Is(err, registry.Invalid) {
-				t.Errorf("%s, step %d: got %v, want it to be refused at level %d", name, i, err, grantsLevel-1)
+			if err := checkAdditions(additions, op, versionWithGrants-1); !errors.Is(err, registry.Invalid) {
+				t.Errorf("%s, step %d: got %v, want it to be refused at level %d", name, i, err, versionWithGrants-1)
 			}
 		}
 	}

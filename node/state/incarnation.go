@@ -109,7 +109,7 @@ func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. The number
 	// is part of the name under which the Merkle log is signed, so two restores of that backup would sign different
 	// logs under one name. A random offset prevents that.
-	if a.counters.Level >= LogLevel && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
+	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
 

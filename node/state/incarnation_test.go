@@ -16,10 +16,10 @@ import (
 
 // A registry gets its name and its first incarnation when its level (cluster version) rises above 1. Each write then
 // reports the incarnation in which it was made.
-func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
+func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	fx := fixtureAtLevel1(t, openMem(t, fs), testkit.Key())
+	fx := fixtureAtVersion1(t, openMem(t, fs), testkit.Key())
 	fx.createPassport()
 	if _, ok := fx.store.Registry(); ok || len(fx.store.Incarnations()) != 0 {
 		t.Fatalf("at level 1 there is an incarnation: %+v", fx.store.Incarnations())
@@ -30,7 +30,7 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 		t.Errorf("a write at level 1 has incarnation %d, want 0", r.Incarnation)
 	}
 
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 	name, ok := fx.store.Registry()
 	first := fx.store.Incarnations().Present()
 	if !ok || name == [16]byte{} {
@@ -120,9 +120,9 @@ func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 }
 
 // A node at level 1 does not know the command, like a node of a release without it.
-func TestIncarnationNeedsLevel2(t *testing.T) {
+func TestIncarnationNeedsVersion2(t *testing.T) {
 	t.Parallel()
-	fx := fixtureAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
+	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()
 	b := Batch{Time: fx.now, Commands: []Command{IncarnationProposal(0, 0).Command()}}
 	data, err := b.Encode()

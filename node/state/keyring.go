@@ -130,7 +130,7 @@ func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged)
 
 	// Below this level (cluster version), some nodes may run a release that never checks an imported statement again.
 	// So import it only if the provider's current record still lists the key.
-	if in.counters.Level < grantsLevel {
+	if in.counters.ClusterVersion < versionWithGrants {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)
 		return stands, err

@@ -243,14 +243,14 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
 
-// Undone operations count towards the quota below level 7 (grantsLevel), as they do on nodes of earlier releases.
-func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
+// Undone operations count towards the quota below level 7 (versionWithGrants), as they do on nodes of earlier releases.
+func TestUndoneOperationsCountBelowVersion7(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint32{grantsLevel - 1, grantsLevel} {
+	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
 		s := openMem(t, vfs.NewMem())
 		defer s.Close()
-		fx := fixtureAtLevel1(t, s, testkit.Key())
-		fx.raiseTo(level)
+		fx := fixtureAtVersion1(t, s, testkit.Key())
+		fx.raiseTo(clusterVersion)
 		p := fx.createPassport()
 
 		// The create and 9 updates use up the quota of 10 an hour. The recover then undoes all updates.
@@ -262,11 +262,11 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 		fx.mustRecover(p, firstKey, ops[0], p.record())
 		_, err := fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 
-		if level < grantsLevel && registry.KindOf(err) != registry.Quota {
-			t.Errorf("level %d: got %v, want a quota error", level, err)
+		if clusterVersion < versionWithGrants && registry.KindOf(err) != registry.Quota {
+			t.Errorf("level %d: got %v, want a quota error", clusterVersion, err)
 		}
-		if level >= grantsLevel && err != nil {
-			t.Errorf("level %d: unexpected error: %v", level, err)
+		if clusterVersion >= versionWithGrants && err != nil {
+			t.Errorf("level %d: unexpected error: %v", clusterVersion, err)
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 // Both trees are updated only when the leader proposes a seal. A seal is a journal entry that records the root of the
 // map. Entries after the newest seal are called unsealed.
 //
-// While the level (the cluster version) is below LogLevel, there are no seals. A node then builds both trees in the
+// While the level (the cluster version) is below VersionWithLog, there are no seals. A node then builds both trees in the
 // background with FollowLog, so that the first seal has little to do.
 
 // When the next seal is due.
@@ -43,7 +43,7 @@ func (s *Store) SealDue() (due time.Time, ok bool) {
 	next := cur.counters.NextPosition
 
 	switch {
-	case cur.counters.Level < LogLevel || next == 0:
+	case cur.counters.ClusterVersion < VersionWithLog || next == 0:
 		return due, false
 	case next-sealed >= sealEntries || !cur.sealed():
 		return due, true
@@ -125,7 +125,7 @@ func (s *Store) FollowLog() (more bool, err error) {
 
 // followFrom is FollowLog, starting from the state cur.
 func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
-	if cur.counters.Level >= LogLevel || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
+	if cur.counters.ClusterVersion >= VersionWithLog || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
 	}
 
@@ -200,11 +200,11 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 // LogSize returns how many entries of the journal are in the log.
 func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
-// Unlogged returns how many journal entries FollowLog still has to add to the log. From LogLevel on it returns 0,
+// Unlogged returns how many journal entries FollowLog still has to add to the log. From VersionWithLog on it returns 0,
 // because the next seal adds them.
 func (s *Store) Unlogged() uint64 {
 	cur := s.visible.Load()
-	if cur.counters.Level >= LogLevel {
+	if cur.counters.ClusterVersion >= VersionWithLog {
 		return 0
 	}
 	return cur.counters.NextPosition - uint64(cur.trees.Log.Size())

@@ -31,9 +31,9 @@ func (fx *fixture) seal() Result {
 }
 
 // raiseTo raises the state to a level.
-func (fx *fixture) raiseTo(level uint32) {
+func (fx *fixture) raiseTo(clusterVersion uint32) {
 	fx.t.Helper()
-	p, err := fx.store.LevelProposal(level)
+	p, err := fx.store.ClusterVersionProposal(clusterVersion)
 	fx.mustSucceed(fx.submit(p, nil, err))
 }
 
@@ -57,7 +57,7 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 	}
 }
 
-// Below LogLevel, FollowLog builds the log and the map in the background. After the upgrade they must be the same
+// Below VersionWithLog, FollowLog builds the log and the map in the background. After the upgrade they must be the same
 // whether a node did that fully, partly or not at all, or crashed meanwhile.
 func TestFollowLog(t *testing.T) {
 	t.Parallel()
@@ -68,9 +68,9 @@ func TestFollowLog(t *testing.T) {
 	}
 
 	fs := vfs.NewCrashableMem()
-	fx := fixtureAtLevel1(t, open(fs), testkit.Key())
+	fx := fixtureAtVersion1(t, open(fs), testkit.Key())
 	defer func() { _ = fx.store.Close() }()
-	fx.raiseTo(LogLevel - 1)
+	fx.raiseTo(VersionWithLog - 1)
 	fx.createProvider("Vault")
 
 	fx.applySyntheticCreates(5)
@@ -92,7 +92,7 @@ func TestFollowLog(t *testing.T) {
 
 	// Its state after the upgrade is the one that all others must reach.
 	before := fx.index
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 
 	for range 3 {
 		fx.createPassport()
@@ -168,7 +168,7 @@ func follow(t *testing.T, s *Store) (stop func()) {
 	}
 }
 
-// From LogLevel on, a seal is due a minute after the last one, or a second after it if something was written. It is due
+// From VersionWithLog on, a seal is due a minute after the last one, or a second after it if something was written. It is due
 // at once if there is no seal yet, or if sealEntries entries are waiting.
 func TestSealDue(t *testing.T) {
 	t.Parallel()
@@ -184,12 +184,12 @@ func TestSealDue(t *testing.T) {
 	}
 
 	wantDue("empty", time.Time{}, false)
-	fx := fixtureAtLevel1(t, s, testkit.Key())
-	fx.raiseTo(LogLevel - 1)
+	fx := fixtureAtVersion1(t, s, testkit.Key())
+	fx.raiseTo(VersionWithLog - 1)
 	fx.createPassport()
 	wantDue("before the log", time.Time{}, false)
 
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 	wantDue("never sealed", time.Time{}, true)
 	fx.now += 5000
 	fx.seal()
@@ -206,16 +206,16 @@ func TestSealDue(t *testing.T) {
 }
 
 // A node that followed the journal has no seal yet when the level rises. So one is due at once.
-func TestSealIsDueWhenTheLevelRises(t *testing.T) {
+func TestSealIsDueWhenTheVersionRises(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
-	fx := fixtureAtLevel1(t, s, testkit.Key())
-	fx.raiseTo(LogLevel - 1)
+	fx := fixtureAtVersion1(t, s, testkit.Key())
+	fx.raiseTo(VersionWithLog - 1)
 	fx.createPassport()
 	must(t, followAll(s))
 
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 	if wantDue, ok := s.SealDue(); !ok || wantDue.After(start.Time()) {
 		t.Errorf("due at %v, %v, want at once", wantDue, ok)
 	}
@@ -473,7 +473,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 		}
 
-		fx.raiseToMaxLevel()
+		fx.raiseToMaxClusterVersion()
 		for range 2 {
 			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 			p.Version++
@@ -514,13 +514,13 @@ func TestPoliciesInTheJournal(t *testing.T) {
 // FollowLog starts from a state that a seal has since replaced. It must not report the changed rows as damage.
 func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
-	fx := fixtureAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
+	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()
 	alice := fx.createPassport()
 	must(t, followAll(fx.store))
 	fx.mustUpdate(alice, firstKey, alice.record())
 	before := fx.store.visible.Load()
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 	fx.seal()
 	_, err := fx.store.followFrom(before)
 	must(t, err)

@@ -18,7 +18,7 @@ func TestModelAndCrashLargeSample(t *testing.T) {
 }
 
 // Every history in registry/testdata has its recorded results at each cluster version that supports it.
-func TestEveryHistoryAtEveryLevel(t *testing.T) {
+func TestEveryHistoryAtEveryVersion(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 1) // 1 skips no history
 }

@@ -284,7 +284,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.prove(fx, alice.id)
 
 	// Moves need level 6.
-	old := fixtureAtLevel1(t, n.open(), fx.accreditationKey)
+	old := fixtureAtVersion1(t, n.open(), fx.accreditationKey)
 	n.wantRefused(registry.Invalid, "needs version 6", errorOf(old.submitOp(old.signTransfer(old.createPassport(), "xb"))))
 }
 

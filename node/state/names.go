@@ -10,18 +10,18 @@ import (
 )
 
 // This file handles the names of organisations. It rejects deceptive names, and folds names for the search index.
-// Folding normalises a name, so that a search ignores case and, from namesLevel on, accents.
+// Folding normalises a name, so that a search ignores case and, from versionWithNames on, accents.
 
-// namesLevel is the first level (cluster version) at which new names are checked, and the index uses names.Fold.
-const namesLevel = 3
+// versionWithNames is the first level (cluster version) at which new names are checked, and the index uses names.Fold.
+const versionWithNames = 3
 
 // checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower
 // level is exempt: the organisation can keep it while changing other fields, and a recovery can restore it.
 //
 // Only the leader calls it. ApplyBatch must accept a name that was proposed before the level was raised.
-func checkName(r reader, level uint32, valid validatedOp) error {
+func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 	record := valid.Operation().Record
-	if level < namesLevel || record == nil || record.Kind != registry.Organisation {
+	if clusterVersion < versionWithNames || record == nil || record.Kind != registry.Organisation {
 		return nil
 	}
 
@@ -44,8 +44,8 @@ func checkName(r reader, level uint32, valid validatedOp) error {
 
 // checkStatusTexts rejects a status statement if its reason has invisible characters, or if it activates an
 // organisation with a deceptive name.
-func checkStatusTexts(level uint32, st *registry.StatusStatement, org *record) error {
-	if level < namesLevel {
+func checkStatusTexts(clusterVersion uint32, st *registry.StatusStatement, org *record) error {
+	if clusterVersion < versionWithNames {
 		return nil
 	}
 	if err := names.CheckText(st.Reason); err != nil {
@@ -71,8 +71,8 @@ func refusedText(where, text string, why error) error {
 }
 
 // indexForms returns the folded forms under which a name may be in the index at this level. New rows use the first.
-func indexForms(level uint32, name string) []string {
-	if level < namesLevel {
+func indexForms(clusterVersion uint32, name string) []string {
+	if clusterVersion < versionWithNames {
 		return []string{foldName(name)}
 	}
 	return slices.Compact([]string{names.Fold(name), foldName(name)}) // the old form remains until refold reaches it
@@ -108,7 +108,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 			return 0, err
 		}
 
-		forms := indexForms(namesLevel, record.Name)
+		forms := indexForms(versionWithNames, record.Name)
 		if err := a.reindex(r, indexName, forms, forms[0]); err != nil {
 			return 0, err
 		}

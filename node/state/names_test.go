@@ -40,19 +40,19 @@ func (fx *fixture) searchByName(name string) []string {
 
 // From level (cluster version) 3 on, names with invisible or look-alike characters are refused. Existing ones stay
 // readable.
-func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
+func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
-	fx := fixtureAtLevel1(t, s, testkit.Key())
+	fx := fixtureAtVersion1(t, s, testkit.Key())
 
 	// At level 2, the name is still accepted.
-	p, err := s.LevelProposal(2)
+	p, err := s.ClusterVersionProposal(2)
 	fx.mustSucceed(fx.submit(p, nil, err))
 	old := orgWithUncheckedName(t, deceptive)
 	fx.mustApply(&old.person, old.last)
 	create := old.last
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 
 	// Now a new organisation cannot have it, but the old one stays readable.
 	_, err = fx.submitOp(orgWithUncheckedName(t, deceptive).last)
@@ -123,7 +123,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 		s := openMem(t, vfs.NewMem())
 		t.Cleanup(func() { _ = s.Close() })
 		s.writer.sweeps = sweeps
-		fx := fixtureAtLevel1(t, s, testkit.Key())
+		fx := fixtureAtVersion1(t, s, testkit.Key())
 		bank := fx.createOrganisation("Łódź Bank")
 		fx.createOrganisation("Société Générale")
 		decomposed := orgWithUncheckedName(t, "Socie\u0301te\u0301 Anonyme") // a form that new names may not have
@@ -140,7 +140,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 
 		// Upgrade, and rename the bank during the migration. Each tick migrates some more rows.
 		before := fx.countRows(spaceIndex)
-		fx.raiseToMaxLevel()
+		fx.raiseToMaxClusterVersion()
 		bank.name = "Bank Łódzki" // perhaps before the sweep reaches its old name
 		fx.mustUpdate(&bank.person, firstKey, bank.orgRecord())
 

@@ -46,7 +46,7 @@ func foundNetwork(t *testing.T) *network {
 		p.PerHour = 100 // quotas that the tests do not reach
 		p.PerDay = 100
 		fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
-		fx.raiseToMaxLevel()
+		fx.raiseToMaxClusterVersion()
 		fx.publish()
 		return fx
 	}

@@ -81,8 +81,8 @@ func (a *applier) index(r ref, old, updated *registry.Record) error {
 	}
 
 	// How names are normalised depends on the cluster version. During a migration, the old row may have either form.
-	oldNames := indexForms(a.counters.Level, old.Name)
-	newName := indexForms(a.counters.Level, updated.Name)[0]
+	oldNames := indexForms(a.counters.ClusterVersion, old.Name)
+	newName := indexForms(a.counters.ClusterVersion, updated.Name)[0]
 	if err := a.reindex(r, indexName, oldNames, newName); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func foldingIn(r reader) (func(string) string, error) {
 	if _, err := r.view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
 		return nil, fmt.Errorf("read organisations: %w", err)
 	}
-	return func(name string) string { return indexForms(counters.Level, name)[0] }, nil
+	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
 // Organisations returns one page of the organisations that match q. They are sorted by name if q has a Name or ByName but

@@ -64,7 +64,7 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	a.w.policies = true
 
 	res := Result{Op: p.Name, Seq: p.Version}
-	if a.counters.Level < LogLevel {
+	if a.counters.ClusterVersion < VersionWithLog {
 		return res, nil
 	}
 	return res, a.appendPolicyEntry(p.Version, p.Message())
@@ -72,7 +72,7 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 
 // appendPolicyEntry appends an accepted policy to the journal, the registry's change feed (DESIGN 11).
 //
-// Policies have entries only once the cluster version has reached LogLevel, and the entries are numbered (seq) from 0.
+// Policies have entries only once the cluster version has reached VersionWithLog, and the entries are numbered (seq) from 0.
 // For example, if version 3 was in force at that time, it has seq 0, and version 4 has seq 1.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version

@@ -151,11 +151,11 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 
 	// Entries of a newer release: an unknown encoding and level.
 	newer := append([]byte{2}, good[1:]...)
-	level, err := (&Batch{Time: fx.now, Commands: []Command{{Type: LevelCommand, Bytes: levelBytes(MaxLevel + 1)}}}).Encode()
+	clusterVersion, err := (&Batch{Time: fx.now, Commands: []Command{{Type: ClusterVersionCommand, Bytes: clusterVersionBytes(MaxClusterVersion + 1)}}}).Encode()
 	must(t, err)
 
 	before := dump(t, fx.store)
-	for name, data := range map[string][]byte{"version": newer, "level": level} {
+	for name, data := range map[string][]byte{"version": newer, "level": clusterVersion} {
 		_, err := fx.store.ApplyBatch([]Entry{
 			{Index: fx.index + 1, Term: 1, Data: good},
 			{Index: fx.index + 2, Term: 1, Data: data},

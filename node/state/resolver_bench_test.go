@@ -56,7 +56,7 @@ func newAgedCountry(b *testing.B) *network {
 	p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
 	p.Iat = start.Unix()
 	fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
-	fx.raiseToMaxLevel()
+	fx.raiseToMaxClusterVersion()
 	fx.publish()
 
 	trust, err := proof.ParseTrust([]byte("log " + fx.store.Log().Published().Key + "\nquorum none"))

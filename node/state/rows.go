@@ -188,11 +188,11 @@ type knownRow struct {
 
 // countersRow has the counters that carry over from one Raft entry to the next.
 type countersRow struct {
-	_            struct{} `cbor:",toarray"`
-	NextPosition uint64
-	LastTime     registry.Millis
-	Level        uint32
-	Policy       uint64 // version of the policy in force; 0 if there is none
+	_              struct{} `cbor:",toarray"`
+	NextPosition   uint64
+	LastTime       registry.Millis
+	ClusterVersion uint32
+	Policy         uint64 // version of the policy in force; 0 if there is none
 }
 
 // incarnationRow is an Incarnation without its number, which is in the key.

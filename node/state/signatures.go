@@ -15,7 +15,7 @@ import (
 
 // This file verifies the signatures in the Raft entries that this node did not propose.
 //
-// From signaturesLevel on, the result decides what ApplyBatch writes, so all nodes must reach the same one. It depends only on the
+// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same one. It depends only on the
 // command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
 
 // receivedObject is the signed object of a command that this node has decoded.
@@ -78,7 +78,7 @@ func (s *Store) stopsNodes(b *Batch) bool {
 		return true
 	}
 	unparsed := func(c Command) bool { return c.received != nil && c.received.parseErr != nil }
-	return s.Level() < signaturesLevel && slices.ContainsFunc(b.Commands, unparsed)
+	return s.ClusterVersion() < versionWithSignatures && slices.ContainsFunc(b.Commands, unparsed)
 }
 
 // receiveAll sets the field received of each command.
@@ -195,7 +195,9 @@ func (a *applier) checkSignature(c *Command) (bad bool, err error) {
 	return o.signature != nil, nil
 }
 
-func (a *applier) rejectsBadSignatures() bool { return a.counters.Level >= signaturesLevel }
+func (a *applier) rejectsBadSignatures() bool {
+	return a.counters.ClusterVersion >= versionWithSignatures
+}
 
 // BadSignature describes a committed command whose signature does not verify.
 type BadSignature struct {

@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// fixtureBelowSignaturesLevel returns a fixture at the last level that applies a bad signature.
-func fixtureBelowSignaturesLevel(t *testing.T) *fixture {
-	fx := fixtureAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
+// fixtureBelowSignaturesVersion returns a fixture at the last level that applies a bad signature.
+func fixtureBelowSignaturesVersion(t *testing.T) *fixture {
+	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	t.Cleanup(func() { _ = fx.store.Close() })
-	p, err := fx.store.LevelProposal(signaturesLevel - 1)
+	p, err := fx.store.ClusterVersionProposal(versionWithSignatures - 1)
 	fx.mustSucceed(fx.submit(p, nil, err))
 	return fx
 }
@@ -111,9 +111,9 @@ func TestBadSignatureIsRejected(t *testing.T) {
 }
 
 // Stored logs and nodes of 0.19.0 apply a bad signature, except that of a policy.
-func TestBadSignatureIsOnlyReportedBelowLevel8(t *testing.T) {
+func TestBadSignatureIsOnlyReportedBelowVersion8(t *testing.T) {
 	t.Parallel()
-	fx := fixtureBelowSignaturesLevel(t)
+	fx := fixtureBelowSignaturesVersion(t)
 	var reported []BadSignature
 	fx.store.onBadSignature = func(bad BadSignature) { reported = append(reported, bad) }
 
@@ -181,7 +181,7 @@ func TestObjectDamagedAfterEncodingStopsNoNode(t *testing.T) {
 // If damage stops the followers, their error advises no upgrade, and the leader survives for dcann cluster recover.
 func TestLeaderSurvivesDamageThatStopsFollowers(t *testing.T) {
 	t.Parallel()
-	fx := fixtureBelowSignaturesLevel(t)
+	fx := fixtureBelowSignaturesVersion(t)
 
 	for name, offset := range map[string]int{"the payload": 200, "the framing": -3} {
 		holder := newPerson(t)

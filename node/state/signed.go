@@ -98,7 +98,7 @@ func (a *applier) inputs() inputs {
 // env converts the inputs for the rules of package registry. inForce is the current version of the record.
 func (in inputs) env(inForce *registry.Record) registry.Env {
 	return registry.Env{Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
-		CountUndone: in.counters.Level < grantsLevel} // at older cluster versions, undone operations still use up quota
+		CountUndone: in.counters.ClusterVersion < versionWithGrants} // at older cluster versions, undone operations still use up quota
 }
 
 // loadResident returns a record, or nil if there is none. The error's kind is Misdirected if the record resides in

@@ -51,7 +51,7 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 		err = checkRestrictedStatus(in.policy, st, acc)
 	}
 	if err == nil && in.proposing {
-		err = checkStatusTexts(in.counters.Level, st, org)
+		err = checkStatusTexts(in.counters.ClusterVersion, st, org)
 	}
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }

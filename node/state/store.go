@@ -72,7 +72,7 @@ type visibleState struct {
 	firstDue      registry.Millis // time of the earliest scheduled task
 	incarnations  Incarnations
 	passports     passportTally
-	trees         *trees.Trees // up to the last seal; below LogLevel, as far as FollowLog has got
+	trees         *trees.Trees // up to the last seal; below VersionWithLog, as far as FollowLog has got
 	lastLeaf      merkle.Leaf  // last leaf of the log; from the first seal on, it is always a seal
 	publication   *Publication // nil if none of the present incarnation is published
 	former        []string     // the last signed checkpoints of earlier incarnations
@@ -124,7 +124,7 @@ func Open(dir string, o Options) (*Store, error) {
 
 // load initialises the in-memory state and the writer from the committed rows.
 func (s *Store) load() error {
-	cur := &visibleState{counters: countersRow{Level: firstLevel}}
+	cur := &visibleState{counters: countersRow{ClusterVersion: firstClusterVersion}}
 	r := committed{s.db}
 	rows := []struct {
 		key []byte
@@ -140,8 +140,8 @@ func (s *Store) load() error {
 		}
 	}
 
-	if cur.counters.Level > MaxLevel {
-		return &UnknownVersionError{"state level", uint64(cur.counters.Level), MaxLevel}
+	if cur.counters.ClusterVersion > MaxClusterVersion {
+		return &UnknownVersionError{"state level", uint64(cur.counters.ClusterVersion), MaxClusterVersion}
 	}
 	if err := checkJournalEnd(s.db, cur.counters.NextPosition); err != nil {
 		return err
@@ -302,8 +302,8 @@ func (s *Store) SetConfiguration(data []byte, index uint64) error {
 // Policy returns the policy in force, or nil if there is none yet. The caller must not modify it.
 func (s *Store) Policy() *registry.Policy { return s.visible.Load().policy }
 
-// Level returns the level of the state, which is the cluster version (DESIGN 8).
-func (s *Store) Level() uint32 { return s.visible.Load().counters.Level }
+// ClusterVersion returns the level of the state, which is the cluster version (DESIGN 8).
+func (s *Store) ClusterVersion() uint32 { return s.visible.Load().counters.ClusterVersion }
 
 // NextPosition returns the position of the next journal entry, which is also the number of entries.
 func (s *Store) NextPosition() uint64 { return s.visible.Load().counters.NextPosition }

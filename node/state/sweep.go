@@ -26,7 +26,7 @@ const maxSweep = 256
 // It matters for a disclosure that has expired, and is sent again before the sweep has dropped it. From level 2 on, the
 // strand keeps its acceptances, the provider's numbered statements that it stores the strand. At level 1 the strand
 // loses them, and their numbers start again.
-func (a *applier) preservesAcceptances() bool { return a.counters.Level >= 2 }
+func (a *applier) preservesAcceptances() bool { return a.counters.ClusterVersion >= 2 }
 
 // erase replaces a record by a tombstone. purge removes the other rows of the record, usually at the end of
 // the same entry.

@@ -27,13 +27,13 @@ type backlog struct {
 	strand   registry.Disclosure
 }
 
-func newBacklog(t *testing.T, level uint32) *backlog {
+func newBacklog(t *testing.T, clusterVersion uint32) *backlog {
 	t.Helper()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
-	b := &backlog{fixture: fixtureAtLevel1(t, s, fixedKey("accreditation"))}
-	if level > 1 {
-		b.raiseToMaxLevel()
+	b := &backlog{fixture: fixtureAtVersion1(t, s, fixedKey("accreditation"))}
+	if clusterVersion > 1 {
+		b.raiseToMaxClusterVersion()
 	}
 
 	b.provider = &org{person: *fixedPerson("provider"), signKey: fixedKey("sign"), name: "Vault", url: "https://vault.example/"}
@@ -116,7 +116,7 @@ func fixedKey(name string) jws.PrivateKey {
 // with its count of acceptances. So no journal entry repeats a number, and no row is overwritten.
 func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	t.Parallel()
-	b := newBacklog(t, MaxLevel)
+	b := newBacklog(t, MaxClusterVersion)
 	b.sendAgain()
 	if !b.store.DueTick(b.now) {
 		t.Fatal("nothing waits for the sweep: the test needs more rows")
@@ -148,7 +148,7 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 // A registry at level 1 may have nodes of the first release, and logs of that release are replayed. So what
 // level 1 writes must never change, mistakes included. The hash is the one that the first release computes
 // for these entries.
-func TestLevel1StateHashIsUnchanged(t *testing.T) {
+func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()
@@ -170,7 +170,7 @@ func TestLevel1StateHashIsUnchanged(t *testing.T) {
 
 // At level 1, a registry could lose the count of a strand's acceptances. After the upgrade it must not
 // overwrite them.
-func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
+func TestCountLostAtVersion1IsFoundAgain(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()
@@ -179,7 +179,7 @@ func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
 	}
 
 	b.sweepAll()
-	b.raiseToMaxLevel()
+	b.raiseToMaxClusterVersion()
 
 	// The three statements of newBacklog have the numbers 0 to 2, so the next ones must get 3 and 4.
 	for want := uint64(3); want < 5; want++ {

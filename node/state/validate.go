@@ -66,7 +66,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	// The rules for names, revoked organisations and transfers apply only on the leader.
 	valid := validatedOp{Verified: v, before: rec}
 	if err == nil && in.proposing {
-		err = checkName(in, in.counters.Level, valid)
+		err = checkName(in, in.counters.ClusterVersion, valid)
 	}
 	if err == nil && in.proposing {
 		err = checkRevoked(in, valid, env.InForce)

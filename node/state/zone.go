@@ -26,8 +26,8 @@ type zoneRow struct {
 // The error's kind is Conflict if the version is not above the last logged one, and Invalid if the cluster version
 // (the level) is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
-	if level := s.Level(); level < zoneLevel {
-		return Proposal{}, levelTooLow("a version of the root zone", zoneLevel, level)
+	if clusterVersion := s.ClusterVersion(); clusterVersion < versionWithZone {
+		return Proposal{}, clusterVersionTooLow("a version of the root zone", versionWithZone, clusterVersion)
 	}
 
 	_, err := registry.ParseZoneVersion(z.Text())

@@ -4,20 +4,20 @@ import "time"
 
 // The paths of the admin API. A node serves them at a separate address (DESIGN 12).
 const (
-	PathPolicy   = "/policy"
-	PathLevel    = "/level"
-	PathScrub    = "/scrub"
-	PathLimits   = "/limits" // GET: LimitReport
-	PathBackup   = "/backup"
-	PathChanges  = "/changes" // GET: the applied Raft entries after an index
-	PathCluster  = "/cluster" // GET: all members, as the leader knows them
-	PathFound    = "/cluster/found"
-	PathJoin     = "/cluster/join"
-	PathRemove   = "/cluster/remove"
-	PathTransfer = "/cluster/transfer"
-	PathCheck    = "/cluster/check"
-	PathClock    = "/cluster/clock" // GET: the time on this node; POST: confirms it
-	PathOverrule = "/cluster/overrule"
+	PathPolicy         = "/policy"
+	PathClusterVersion = "/level"
+	PathScrub          = "/scrub"
+	PathLimits         = "/limits" // GET: LimitReport
+	PathBackup         = "/backup"
+	PathChanges        = "/changes" // GET: the applied Raft entries after an index
+	PathCluster        = "/cluster" // GET: all members, as the leader knows them
+	PathFound          = "/cluster/found"
+	PathJoin           = "/cluster/join"
+	PathRemove         = "/cluster/remove"
+	PathTransfer       = "/cluster/transfer"
+	PathCheck          = "/cluster/check"
+	PathClock          = "/cluster/clock" // GET: the time on this node; POST: confirms it
+	PathOverrule       = "/cluster/overrule"
 
 	PathHistories = "/histories" // GET: HistoryCheck
 )
@@ -52,11 +52,11 @@ type Check struct {
 // Overview is the operator's view of the cluster, as known to the leader. If no leader responds, it is the
 // queried node's view.
 type Overview struct {
-	Node   string `json:"node"`             // name of the node that answered
-	Leader string `json:"leader,omitempty"` // name; empty if no leader is known
-	Term   uint64 `json:"term"`
-	Commit uint64 `json:"commit"` // commit index that Node knows
-	Level  uint32 `json:"level"`  // the cluster version (DESIGN 8)
+	Node           string `json:"node"`             // name of the node that answered
+	Leader         string `json:"leader,omitempty"` // name; empty if no leader is known
+	Term           uint64 `json:"term"`
+	Commit         uint64 `json:"commit"` // commit index that Node knows
+	ClusterVersion uint32 `json:"level"`  // the cluster version (DESIGN 8)
 
 	// Removed says that Node is no longer a cluster member. The overview then has only Node's local view.
 	Removed bool `json:"removed,omitempty"`
@@ -126,9 +126,9 @@ type NodeStatus struct {
 	// Lacks is the fault that keeps a joining member from becoming a voter although it has caught up.
 	Lacks Sickness `json:"lacks,omitzero"`
 
-	MaxLevel uint32 `json:"maxLevel"` // highest cluster version that its release supports (DESIGN 8)
-	Version  string `json:"version"`  // version of its software
-	Healthy  bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
+	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports (DESIGN 8)
+	Version           string `json:"version"`  // version of its software
+	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
 
 	// Fitness is the worst grade among the member's Overview.Sicknesses, or Fit if it has none.
 	Fitness Fitness `json:"fitness,omitempty"`

@@ -130,7 +130,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		s.Start(name, "%s", lines[name])
 	}
 	s.ExpectPreserved("the passport that moved:", atHome, s.JSONValues(s.AwaitText(n.xa+record+"?consistency=linearizable", "")))
-	s.raiseLevel()
+	s.raiseClusterVersion()
 	s.Run("zone sign --dir zone --zone-root zone/1.root.json --key ben.pem second.json")
 	s.Run("zone publish --dir zone --key online.pem second.json")
 	s.AwaitText(n.xa+"/metrics", `dcann_zone_version{role="targets"} 2`)

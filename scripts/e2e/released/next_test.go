@@ -52,7 +52,7 @@ func nextRelease(t *testing.T) (program string) {
 			t.Fatalf("%s no longer contains %q: update this test's patch", path, change.from)
 		}
 
-		next = strings.Replace(next, fmt.Sprintf("MaxLevel   = %d", state.MaxLevel), fmt.Sprintf("MaxLevel   = %d", state.MaxLevel+1), 1)
+		next = strings.Replace(next, fmt.Sprintf("MaxLevel   = %d", state.MaxClusterVersion), fmt.Sprintf("MaxLevel   = %d", state.MaxClusterVersion+1), 1)
 		next = strings.Replace(next, "import (\n\t\"fmt\"\n", "import (\n\t\"fmt\"\n\t\"strings\"\n", 1)
 		replace[path] = filepath.Join(dir, strings.ReplaceAll(filepath.Base(path), ".go", ".next"))
 		if err := os.WriteFile(replace[path], []byte(next), 0o600); err != nil {
@@ -131,7 +131,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	motto := newCreateOpWith(t, "Motto")
 	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at cluster version %d and the feature needs version %d",
-			state.MaxLevel, state.MaxLevel+1),
+			state.MaxClusterVersion, state.MaxClusterVersion+1),
 		"record.Motto",   // n2 forwards it to n1
 		"unknown member", // n3 cannot parse it
 	}
@@ -168,7 +168,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	s.Serve("xa/n3")
 	s.Await(testkit.Condition("n1 hears that all know the next level", func() bool {
 		o, _ := s.Overview()
-		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxLevel != state.MaxLevel+1 })
+		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion != state.MaxClusterVersion+1 })
 	}))
 
 	s.Run("cluster upgrade --admin unix:xa/n1/data/admin.sock")

@@ -83,7 +83,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	}
 
 	// Finish the upgrade by raising the cluster version.
-	s.raiseLevel()
+	s.raiseClusterVersion()
 	w.awaitMoreWrites()
 	ids := w.stop()
 	for _, url := range urls {
@@ -131,20 +131,20 @@ func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 		s.AwaitText(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
 	}
 
-	s.raiseLevel()
+	s.raiseClusterVersion()
 	if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
 		t.Errorf("a damaged write at version 8: got %v, want a refusal", err)
 	}
 	s.Run("resolve --registry %s %s", urls[2], strings.Join(w.stop(), " "))
 }
 
-// raiseLevel raises the cluster version to the newest. It repeats the command until the leader has heard from each member.
-func (s *site) raiseLevel() {
+// raiseClusterVersion raises the cluster version to the newest. It repeats the command until the leader has heard from each member.
+func (s *site) raiseClusterVersion() {
 	s.T.Helper()
 	s.Await(func() error {
 		out, refusal := s.Try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
-		if o, err := s.Overview(); err != nil || o.Level != state.MaxLevel {
-			return fmt.Errorf("level %d, %v: expected %d; upgrade said: %s %v", o.Level, err, state.MaxLevel, out, refusal)
+		if o, err := s.Overview(); err != nil || o.ClusterVersion != state.MaxClusterVersion {
+			return fmt.Errorf("level %d, %v: expected %d; upgrade said: %s %v", o.ClusterVersion, err, state.MaxClusterVersion, out, refusal)
 		}
 		return refusal
 	})

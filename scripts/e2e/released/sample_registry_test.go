@@ -112,7 +112,7 @@ func openRegistry(s *site) {
 	answers := s.notes.Shown["answers"]
 	s.ExpectPreserved("after the start:", answers, s.answers(url, r))
 	s.expectRecordedOutput("watch --until-now")
-	s.raiseLevel()
+	s.raiseClusterVersion()
 	if !s.releaseAtLeast("2f6334b") { // it had no log, and histories can be verified only under a checkpoint
 		s.NewKeys("checkpoint")
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")

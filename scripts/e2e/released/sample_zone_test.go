@@ -63,7 +63,7 @@ func openZone(s *site) {
 	moved := s.AwaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")
 	s.ExpectPreserved("the passport that moved:", s.notes.Shown["bob"], s.JSONValues(moved))
 
-	s.raiseLevel()
+	s.raiseClusterVersion()
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)
 	s.AwaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
 	s.ExpectOutput(head, "resolve %s", bob)

@@ -225,8 +225,8 @@ func procedureUpgrade(t *testing.T) {
 	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the cluster version is") || !strings.Contains(out, "all members know no higher one") {
 		t.Errorf("cluster upgrade printed %q, want it to say that there is no higher version", out)
 	}
-	if o, _ := d.overview("n2"); o.Level != state.MaxLevel {
-		t.Errorf("the cluster version is %d, want %d", o.Level, state.MaxLevel)
+	if o, _ := d.overview("n2"); o.ClusterVersion != state.MaxClusterVersion {
+		t.Errorf("the cluster version is %d, want %d", o.ClusterVersion, state.MaxClusterVersion)
 	}
 	g.end()
 	d.expectRecords(w.end(), "n1", "n2", "n3")

@@ -20,7 +20,7 @@ type Prober struct {
 	Raft           Raft
 	Links          peerrpc.Links // nil on a standalone node
 	Hello          startup.Greeting
-	Level          func() uint32 // returns the registry's level (cluster version)
+	ClusterVersion func() uint32 // returns the registry's level (cluster version)
 	RecoveryRecord func() (*startup.RecoveryRecord, error)
 }
 
@@ -60,10 +60,10 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 	case hello.Begun && p.isFormerMember(name):
 		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
 			"and still has its old data: stop it, empty it (dcann cluster reset --config FILE), start it and join it", name)
-	case hello.MaxLevel < p.Level():
+	case hello.MaxClusterVersion < p.ClusterVersion():
 		return registry.Errorf(registry.Conflict, "node %s runs release %s, which supports cluster versions up to %d, "+
 			"and this registry is at cluster version %d: "+
-			"upgrade that node first", name, hello.Version, hello.MaxLevel, p.Level())
+			"upgrade that node first", name, hello.Version, hello.MaxClusterVersion, p.ClusterVersion())
 	case hello.Replica && !request.Replica:
 		return registry.Errorf(registry.Invalid, "node %s is a replica by its own settings: join it as one (--replica), "+
 			"or change its settings", name)

@@ -34,7 +34,7 @@ type testNode struct {
 // newTestNode returns a leader with one unpublished seal, on which all voters agree. It has no witnesses.
 func newTestNode(t *testing.T) *testNode {
 	n := newEmptyNode(t)
-	n.raiseLevel()
+	n.raiseClusterVersion()
 	n.installPolicy()
 	n.seal()
 	return n
@@ -79,10 +79,10 @@ func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *P
 	}
 }
 
-func (n *testNode) raiseLevel() {
-	level, err := n.State.LevelProposal(state.MaxLevel)
+func (n *testNode) raiseClusterVersion() {
+	clusterVersion, err := n.State.ClusterVersionProposal(state.MaxClusterVersion)
 	noError(n.t, err)
-	n.apply(level)
+	n.apply(clusterVersion)
 }
 
 func (n *testNode) installPolicy(checkpointKeys ...string) {

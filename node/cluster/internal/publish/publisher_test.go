@@ -86,7 +86,7 @@ func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := logsigner.VerifierKey("registry.example/xz/7", n.Notary.Key.Public())
 	noError(t, err)
-	n.raiseLevel()
+	n.raiseClusterVersion()
 	n.installPolicy(otherLog)
 	n.seal()
 	n.term = nil

@@ -15,7 +15,7 @@ func (w interruptingWriter) CheckSpace() error {
 
 func TestFirstEntryDuringStepWakesSealer(t *testing.T) {
 	n := newEmptyNode(t)
-	n.raiseLevel()
+	n.raiseClusterVersion()
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() { n.installPolicy() }}}
 
 	pause, wakeOnGrowth := sealer.Step(t.Context())

@@ -24,19 +24,19 @@ const (
 
 // Report is the status of one node. It is the request of calls.MethodFollow, so the CBOR keys are a wire format.
 type Report struct {
-	Term         uint64          `cbor:"1,keyasint"`
-	Applied      uint64          `cbor:"2,keyasint"`
-	Durable      uint64          `cbor:"3,keyasint"` // index up to which the state is flushed to disk
-	Last         uint64          `cbor:"4,keyasint"` // index of the last entry, in the log or in the state
-	LastTerm     uint64          `cbor:"5,keyasint"` // term of that entry
-	Clock        registry.Millis `cbor:"6,keyasint"` // the node's wall clock
-	MaxLevel     uint32          `cbor:"7,keyasint"` // the highest level (cluster version) that its release supports
-	Version      string          `cbor:"8,keyasint"`
-	Replica      bool            `cbor:"9,keyasint"`
-	Reach        startup.Reach   `cbor:"10,keyasint"`           // the last entry that it has applied, to detect a later rollback
-	Process      uint64          `cbor:"11,keyasint"`           // an ID of its process, to detect two that use one node name
-	ClockWarning string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
-	Unlogged     uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log
+	Term              uint64          `cbor:"1,keyasint"`
+	Applied           uint64          `cbor:"2,keyasint"`
+	Durable           uint64          `cbor:"3,keyasint"` // index up to which the state is flushed to disk
+	Last              uint64          `cbor:"4,keyasint"` // index of the last entry, in the log or in the state
+	LastTerm          uint64          `cbor:"5,keyasint"` // term of that entry
+	Clock             registry.Millis `cbor:"6,keyasint"` // the node's wall clock
+	MaxClusterVersion uint32          `cbor:"7,keyasint"` // the highest level (cluster version) that its release supports
+	Version           string          `cbor:"8,keyasint"`
+	Replica           bool            `cbor:"9,keyasint"`
+	Reach             startup.Reach   `cbor:"10,keyasint"`           // the last entry that it has applied, to detect a later rollback
+	Process           uint64          `cbor:"11,keyasint"`           // an ID of its process, to detect two that use one node name
+	ClockWarning      string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
+	Unlogged          uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log
 
 	Grade     wire.Fitness    `cbor:"14,keyasint,omitempty"` // its overall health
 	Faults    []wire.Sickness `cbor:"15,keyasint,omitempty"`

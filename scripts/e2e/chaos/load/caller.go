@@ -88,11 +88,11 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 }
 
 // read asks for a record, and records the call in e.
-func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Consistency, minIndex uint64, e *history.Event) error {
+func (c *caller) read(ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.Event) error {
 	e.Action = history.Read
-	e.Level = level
+	e.Level = consistency
 	e.MinIndex = minIndex
-	q := url.Values{wire.ParamConsistency: {string(level)}}
+	q := url.Values{wire.ParamConsistency: {string(consistency)}}
 	if minIndex > 0 {
 		q.Set(wire.ParamMinIndex, strconv.FormatUint(minIndex, 10))
 	}

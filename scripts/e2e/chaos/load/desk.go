@@ -269,20 +269,20 @@ func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *
 func (c *client) read(ctx context.Context, n Node, f *file, e *history.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, readPatience)
 	defer cancel()
-	level := wire.Linearizable
+	consistency := wire.Linearizable
 	index := uint64(0)
 	switch dice := c.random.IntN(100); {
 	case dice < 55:
 	case dice < 70:
-		level = wire.Bounded
+		consistency = wire.Bounded
 	case dice < 80:
-		level = wire.Stale
+		consistency = wire.Stale
 	case dice < 90:
-		level = wire.Bounded
+		consistency = wire.Bounded
 		index = c.index
 	default:
-		level = wire.Stale
+		consistency = wire.Stale
 		index = c.index
 	}
-	return c.desk.load.caller.read(ctx, n, f.holder.create.ID, level, index, e)
+	return c.desk.load.caller.read(ctx, n, f.holder.create.ID, consistency, index, e)
 }

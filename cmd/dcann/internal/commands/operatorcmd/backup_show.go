@@ -75,21 +75,21 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 	}
 
 	shown := struct {
-		Kind     string     `json:"kind"`
-		Country  string     `json:"country"`
-		Node     string     `json:"node"`
-		Created  time.Time  `json:"created"`
-		AsOf     *time.Time `json:"asOf,omitzero"` // only of a stale backup whose age is known
-		Stale    bool       `json:"stale,omitzero"`
-		Version  string     `json:"version"`
-		Level    uint32     `json:"level"`
-		Position uint64     `json:"position"`
-		Bytes    int64      `json:"bytes"`
-		Origin   string     `json:"origin,omitzero"`
-		LogSize  int64      `json:"logSize,omitzero"`
+		Kind           string     `json:"kind"`
+		Country        string     `json:"country"`
+		Node           string     `json:"node"`
+		Created        time.Time  `json:"created"`
+		AsOf           *time.Time `json:"asOf,omitzero"` // only of a stale backup whose age is known
+		Stale          bool       `json:"stale,omitzero"`
+		Version        string     `json:"version"`
+		ClusterVersion uint32     `json:"level"`
+		Position       uint64     `json:"position"`
+		Bytes          int64      `json:"bytes"`
+		Origin         string     `json:"origin,omitzero"`
+		LogSize        int64      `json:"logSize,omitzero"`
 	}{
 		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf, Stale: h.AsOf != nil,
-		Version: h.Version, Level: h.Level, Position: h.Position, Bytes: sizeOf(h),
+		Version: h.Version, ClusterVersion: h.ClusterVersion, Position: h.Position, Bytes: sizeOf(h),
 	}
 
 	log := "none was published"
@@ -104,7 +104,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 		program.PrintTable(w, [][]string{
 			{"registry", "country " + h.Country},
 			{"made", fmt.Sprintf("%s on node %s", h.Created.Format(time.RFC3339), h.Node)},
-			{"release", fmt.Sprintf("%s, cluster version %d", h.Version, h.Level)},
+			{"release", fmt.Sprintf("%s, cluster version %d", h.Version, h.ClusterVersion)},
 			{"journal", fmt.Sprintf("up to %d", h.Position)},
 			{"log", log},
 			{"size", program.ByteCount(shown.Bytes) + ", verified"},

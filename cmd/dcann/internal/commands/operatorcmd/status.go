@@ -128,7 +128,7 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	case o.Leader == "":
 		_ = program.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
 	default:
-		_ = program.PrintLine(w, "leader: %s, commit index: %d, cluster version: %d", o.Leader, o.Commit, o.Level)
+		_ = program.PrintLine(w, "leader: %s, commit index: %d, cluster version: %d", o.Leader, o.Commit, o.ClusterVersion)
 	}
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -136,7 +136,7 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	for _, n := range o.Nodes {
 		last, applied, lag := logPositions(o, n)
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", program.Visible(n.Name), orDash(program.Visible(n.Address)), role(n),
-			last, applied, lag, lastContact(o, n), known(uint64(n.MaxLevel)), orDash(program.Visible(n.Version)), health(o, n))
+			last, applied, lag, lastContact(o, n), known(uint64(n.MaxClusterVersion)), orDash(program.Visible(n.Version)), health(o, n))
 	}
 	_ = t.Flush()
 

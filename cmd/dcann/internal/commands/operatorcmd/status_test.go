@@ -13,9 +13,9 @@ func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
 	var out strings.Builder
-	writeOverview(&out, wire.Overview{Node: "n2", Term: 7, Level: 1, Nodes: []wire.NodeStatus{
+	writeOverview(&out, wire.Overview{Node: "n2", Term: 7, ClusterVersion: 1, Nodes: []wire.NodeStatus{
 		{Name: "n1", Address: "a:1", Voter: true},
-		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1, MaxLevel: 1, Version: "v1"},
+		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1, MaxClusterVersion: 1, Version: "v1"},
 		{Name: "r1", Address: "a:3"},
 	}})
 
@@ -36,8 +36,8 @@ func TestStatusOfALeader(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
 	var out strings.Builder
-	writeOverview(&out, wire.Overview{Node: "n1", Leader: "n1", Term: 1 << 62, Commit: 9, Level: 1, Nodes: []wire.NodeStatus{
-		{Name: "n1", Voter: true, Leader: true, Heard: &now, Applied: 9, Last: 9, LastTerm: 1 << 62, MaxLevel: 1, Version: "v1", Healthy: true},
+	writeOverview(&out, wire.Overview{Node: "n1", Leader: "n1", Term: 1 << 62, Commit: 9, ClusterVersion: 1, Nodes: []wire.NodeStatus{
+		{Name: "n1", Voter: true, Leader: true, Heard: &now, Applied: 9, Last: 9, LastTerm: 1 << 62, MaxClusterVersion: 1, Version: "v1", Healthy: true},
 		{Name: "n2", Address: "a:2", Voter: true},
 	}})
 

@@ -45,35 +45,35 @@ unreachable. JSON, metrics and some messages call the cluster version "level".`,
 			}
 
 			op := dial(a, address, a.Timeout)
-			o, level, limit, err := op.level(c.Context())
+			o, clusterVersion, limit, err := op.clusterVersion(c.Context())
 			if err != nil {
 				return err
 			}
 
-			raised := map[string]any{"level": level, "before": o.Level, "limit": limit}
-			if level == o.Level {
-				return a.Did(raised, "the cluster version is %d already; %s", o.Level, limit)
+			raised := map[string]any{"level": clusterVersion, "before": o.ClusterVersion, "limit": limit}
+			if clusterVersion == o.ClusterVersion {
+				return a.Did(raised, "the cluster version is %d already; %s", o.ClusterVersion, limit)
 			}
-			if err := op.post(c.Context(), wire.PathLevel, []byte(strconv.FormatUint(uint64(level), 10))); err != nil {
+			if err := op.post(c.Context(), wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(clusterVersion), 10))); err != nil {
 				return err
 			}
-			return a.Did(raised, "the cluster version is %d, it was %d; %s", level, o.Level, limit)
+			return a.Did(raised, "the cluster version is %d, it was %d; %s", clusterVersion, o.ClusterVersion, limit)
 		},
 	}
 	node.add(c)
 	return c
 }
 
-// level repeats levelFor for a while, because a new leader has not heard from all members yet.
-func (o *admin) level(ctx context.Context) (seen wire.Overview, level uint32, limit string, err error) {
+// clusterVersion repeats clusterVersionFor for a while, because a new leader has not heard from all members yet.
+func (o *admin) clusterVersion(ctx context.Context) (seen wire.Overview, clusterVersion uint32, limit string, err error) {
 	for end := time.Now().Add(heardPatience); ; {
 		seen = wire.Overview{}
 		if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &seen); err != nil {
 			return seen, 0, "", err
 		}
-		level, limit, err = levelFor(seen)
+		clusterVersion, limit, err = clusterVersionFor(seen)
 		if err == nil || time.Now().After(end) {
-			return seen, level, limit, err
+			return seen, clusterVersion, limit, err
 		}
 		if !timeutil.Sleep(ctx, 100*time.Millisecond) {
 			return seen, 0, "", ctx.Err()
@@ -81,10 +81,10 @@ func (o *admin) level(ctx context.Context) (seen wire.Overview, level uint32, li
 	}
 }
 
-// levelFor returns the highest level that all members know, but never less than the present one. limit says
+// clusterVersionFor returns the highest level that all members know, but never less than the present one. limit says
 // what prevents a higher level. The error's kind is Unavailable if there is no leader, or if the leader has
 // not heard from a member lately.
-func levelFor(o wire.Overview) (level uint32, limit string, err error) {
+func clusterVersionFor(o wire.Overview) (clusterVersion uint32, limit string, err error) {
 	if o.Leader == "" || len(o.Nodes) == 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+
 			"so that they can elect one", o.Node)
@@ -95,29 +95,29 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 	for _, n := range o.Nodes {
 		heardRecently := n.Heard != nil && time.Duration(*n.Heard)*time.Millisecond <= heardLately
 		heard := n.Leader || heardRecently
-		if !heard || n.MaxLevel == 0 {
+		if !heard || n.MaxClusterVersion == 0 {
 			silent = append(silent, n.Name)
 			continue
 		}
-		if least == 0 || n.MaxLevel < least {
-			least = n.MaxLevel
+		if least == 0 || n.MaxClusterVersion < least {
+			least = n.MaxClusterVersion
 			holding = nil
 		}
-		if n.MaxLevel == least {
+		if n.MaxClusterVersion == least {
 			holding = append(holding, fmt.Sprintf("%s (release %s)", n.Name, n.Version))
 		}
-		newest = max(newest, n.MaxLevel)
+		newest = max(newest, n.MaxClusterVersion)
 	}
 	if len(silent) > 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "some nodes were not heard from lately: %s. "+
 			"Their releases are unknown, so the cluster stays at version %d. Start them, "+
 			"or remove each node that does not come back (dcann cluster remove --config FILE %s)",
-			strings.Join(silent, ", "), o.Level, silent[0])
+			strings.Join(silent, ", "), o.ClusterVersion, silent[0])
 	}
 
 	limit = "all members know no higher one"
 	if newest > least {
 		limit = fmt.Sprintf("cluster version %d waits for a newer release on %s", newest, strings.Join(holding, ", "))
 	}
-	return max(least, o.Level), limit, nil
+	return max(least, o.ClusterVersion), limit, nil
 }

@@ -10,72 +10,72 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// levelFor picks the highest cluster version that all members support. It needs recent contact with each of them.
-func TestLevelFor(t *testing.T) {
+// clusterVersionFor picks the highest cluster version that all members support. It needs recent contact with each of them.
+func TestVersionFor(t *testing.T) {
 	t.Parallel()
 	millis := func(d time.Duration) *int64 {
 		n := d.Milliseconds()
 		return &n
 	}
 
-	leader := wire.NodeStatus{Name: "n1", Leader: true, MaxLevel: 3, Version: "v3"}
+	leader := wire.NodeStatus{Name: "n1", Leader: true, MaxClusterVersion: 3, Version: "v3"}
 	for name, test := range map[string]struct {
-		overview wire.Overview
-		level    uint32
-		wantText string // part of the limit or of the error
-		fails    bool
+		overview       wire.Overview
+		clusterVersion uint32
+		wantText       string // part of the limit or of the error
+		fails          bool
 	}{
 		"all members upgraded": {
-			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
-				{Name: "n2", MaxLevel: 3, Heard: millis(time.Second)},
+				{Name: "n2", MaxClusterVersion: 3, Heard: millis(time.Second)},
 			}},
-			level:    3,
-			wantText: "all members know no higher one",
+			clusterVersion: 3,
+			wantText:       "all members know no higher one",
 		},
 		"one member on an older release": {
-			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
-				{Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)},
+				{Name: "n2", MaxClusterVersion: 2, Version: "v2", Heard: millis(0)},
 			}},
-			level:    2,
-			wantText: "cluster version 3 waits for a newer release on n2 (release v2)",
+			clusterVersion: 2,
+			wantText:       "cluster version 3 waits for a newer release on n2 (release v2)",
 		},
 		"never lowered": {
-			overview: wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 3, Nodes: []wire.NodeStatus{
 				leader,
-				{Name: "n2", MaxLevel: 2, Heard: millis(0)},
+				{Name: "n2", MaxClusterVersion: 2, Heard: millis(0)},
 			}},
-			level:    3,
-			wantText: "n2",
+			clusterVersion: 3,
+			wantText:       "n2",
 		},
 		"member never contacted": {
-			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
-				{Name: "n2", MaxLevel: 3},
+				{Name: "n2", MaxClusterVersion: 3},
 			}},
 			wantText: "not heard from lately: n2",
 			fails:    true,
 		},
 		"member down for an hour": {
-			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
-				{Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)},
+				{Name: "n2", MaxClusterVersion: 3, Heard: millis(time.Hour)},
 			}},
 			wantText: "remove --config FILE n2",
 			fails:    true,
 		},
 		"member down for seconds": {
-			overview: wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 3, Nodes: []wire.NodeStatus{
 				leader,
-				{Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)},
-				{Name: "n3", MaxLevel: 3},
+				{Name: "n2", MaxClusterVersion: 3, Heard: millis(5 * time.Second)},
+				{Name: "n3", MaxClusterVersion: 3},
 			}},
 			wantText: "not heard from lately: n2, n3",
 			fails:    true,
 		},
 		"member reports no version": {
-			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
 				{Name: "n2", Heard: millis(0)},
 			}},
@@ -83,8 +83,8 @@ func TestLevelFor(t *testing.T) {
 			fails:    true,
 		},
 		"no leader": {
-			overview: wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{
-				{Name: "n2", MaxLevel: 3},
+			overview: wire.Overview{Node: "n2", ClusterVersion: 1, Nodes: []wire.NodeStatus{
+				{Name: "n2", MaxClusterVersion: 3},
 			}},
 			wantText: "node n2 knows of no leader",
 			fails:    true,
@@ -92,15 +92,15 @@ func TestLevelFor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			level, limit, err := levelFor(test.overview)
+			clusterVersion, limit, err := clusterVersionFor(test.overview)
 			if test.fails {
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), test.wantText) {
 					t.Fatalf("%v: expected Unavailable that says %q", err, test.wantText)
 				}
 				return
 			}
-			if err != nil || level != test.level || !strings.Contains(limit, test.wantText) {
-				t.Fatalf("level %d, %q, %v: expected %d, %q", level, limit, err, test.level, test.wantText)
+			if err != nil || clusterVersion != test.clusterVersion || !strings.Contains(limit, test.wantText) {
+				t.Fatalf("level %d, %q, %v: expected %d, %q", clusterVersion, limit, err, test.clusterVersion, test.wantText)
 			}
 		})
 	}

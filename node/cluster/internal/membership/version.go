@@ -2,7 +2,7 @@ package membership
 
 // This file guards upgrades of the level, which is the cluster version: it says which commands the leader may propose.
 //
-// From state.LogLevel on, every node keeps a Merkle log over its journal (the list of accepted writes). A node builds that log in
+// From state.VersionWithLog on, every node keeps a Merkle log over its journal (the list of accepted writes). A node builds that log in
 // the background before the upgrade. The journal entries that it has not added yet are called unlogged.
 
 import (
@@ -20,15 +20,15 @@ import (
 // that many takes a fraction of a second.
 const maxUnlogged = 8192
 
-// CheckLevel returns nil if the leader may raise the level (DESIGN 8). ownUnlogged is the number of the leader's own unlogged
+// CheckClusterVersion returns nil if the leader may raise the level (DESIGN 8). ownUnlogged is the number of the leader's own unlogged
 // entries; the other members state theirs in their reports.
 //
 // Every member must have reported recently that its release supports the level. A member that does not would stop at the
 // first command of that level.
-func CheckLevel(
-	level uint32, leader string, ownUnlogged uint64, members raft.Configuration, reports map[string]report.Received, now time.Time,
+func CheckClusterVersion(
+	clusterVersion uint32, leader string, ownUnlogged uint64, members raft.Configuration, reports map[string]report.Received, now time.Time,
 ) error {
-	if err := checkUnlogged(level, leader, ownUnlogged); err != nil {
+	if err := checkUnlogged(clusterVersion, leader, ownUnlogged); err != nil {
 		return err
 	}
 
@@ -41,13 +41,13 @@ func CheckLevel(
 		r, ok := reports[name]
 		if !ok || now.Sub(r.At) > report.MaxAge {
 			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s has not been heard from lately, "+
-				"so it is not known what its release supports: bring it back, or remove it", level, name)
+				"so it is not known what its release supports: bring it back, or remove it", clusterVersion, name)
 		}
-		if r.MaxLevel < level {
+		if r.MaxClusterVersion < clusterVersion {
 			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s runs release %s, "+
-				"which supports cluster versions up to %d: upgrade it first", level, name, r.Version, r.MaxLevel)
+				"which supports cluster versions up to %d: upgrade it first", clusterVersion, name, r.Version, r.MaxClusterVersion)
 		}
-		if err := checkUnlogged(level, name, r.Unlogged); err != nil {
+		if err := checkUnlogged(clusterVersion, name, r.Unlogged); err != nil {
 			return err
 		}
 	}
@@ -56,8 +56,8 @@ func CheckLevel(
 
 // checkUnlogged refuses a level that uses the Merkle log while a node is still building that log from its journal. The node
 // would apply nothing else until it has finished.
-func checkUnlogged(level uint32, name string, unlogged uint64) error {
-	if level < state.LogLevel || unlogged <= maxUnlogged {
+func checkUnlogged(clusterVersion uint32, name string, unlogged uint64) error {
+	if clusterVersion < state.VersionWithLog || unlogged <= maxUnlogged {
 		return nil
 	}
 	return peerrpc.Unavailable("node %s is still putting the journal into its log, with %d entries to go: "+

@@ -50,12 +50,12 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			c.Net = otherRelease{c.Net, startup.HelloReply{MaxLevel: 0, Version: "of old"}}
+			c.Net = otherRelease{c.Net, startup.HelloReply{MaxClusterVersion: 0, Version: "of old"}}
 		})
 		leader := f.waitSettled()
 		err := leader.Join(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		want := fmt.Sprintf("release of old, which supports cluster versions up to 0, and this registry is at cluster version %d",
-			state.MaxLevel)
+			state.MaxClusterVersion)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Join of an old release: got %v, want Conflict with %q", err, want)
 		}
@@ -73,7 +73,7 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 			if name == "n4" {
 				c.Net = otherRelease{
 					c.Net,
-					startup.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"},
+					startup.HelloReply{Begun: true, ClusterVersion: state.MaxClusterVersion + 1, MaxClusterVersion: state.MaxClusterVersion + 1, Version: "to come"},
 				}
 			}
 		})
@@ -84,7 +84,7 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
 
-		want := fmt.Sprintf("to come, is at cluster version %d", state.MaxLevel+1)
+		want := fmt.Sprintf("to come, is at cluster version %d", state.MaxClusterVersion+1)
 		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("start of n4: got %v, want Invalid with %q", err, want)
 		}
@@ -95,8 +95,8 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 func TestNewRegistryStartsAtNewestClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		if got := f.waitSettled().st.Level(); got != state.MaxLevel {
-			t.Errorf("the level is %d, want %d", got, state.MaxLevel)
+		if got := f.waitSettled().st.ClusterVersion(); got != state.MaxClusterVersion {
+			t.Errorf("the level is %d, want %d", got, state.MaxClusterVersion)
 		}
 	})
 }
@@ -119,10 +119,10 @@ func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 			s.start()
 		}
 
-		level := f.leader().st.Level()
+		clusterVersion := f.leader().st.ClusterVersion()
 		elected.Store(true)
-		if level != state.MaxLevel {
-			t.Errorf("the registry began at level %d, want %d", level, state.MaxLevel)
+		if clusterVersion != state.MaxClusterVersion {
+			t.Errorf("the registry began at level %d, want %d", clusterVersion, state.MaxClusterVersion)
 		}
 		f.prepare()
 		f.mustAgree()

@@ -19,19 +19,19 @@ import (
 //
 // minIndex is a Raft index that this node must have applied. A client sends it to read its own writes.
 type freshness struct {
-	level    wire.Consistency
-	minIndex wire.Cursor
+	consistency wire.Consistency
+	minIndex    wire.Cursor
 }
 
 // extractFreshness reads consistency and min_index from a query, and deletes them from it. The error's kind is
 // Invalid.
 func extractFreshness(q url.Values) (freshness, error) {
-	f := freshness{level: wire.Bounded}
+	f := freshness{consistency: wire.Bounded}
 	if q.Has(wire.ParamConsistency) {
-		f.level = wire.Consistency(q.Get(wire.ParamConsistency))
-		known := f.level == wire.Bounded || f.level == wire.Linearizable || f.level == wire.Stale
+		f.consistency = wire.Consistency(q.Get(wire.ParamConsistency))
+		known := f.consistency == wire.Bounded || f.consistency == wire.Linearizable || f.consistency == wire.Stale
 		if !known || len(q[wire.ParamConsistency]) != 1 {
-			return f, invalid("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.level)
+			return f, invalid("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.consistency)
 		}
 	}
 
@@ -60,7 +60,7 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 		}
 	}
 
-	switch f.level {
+	switch f.consistency {
 	case wire.Linearizable:
 		return s.linearizable(ctx)
 	case wire.Bounded:
@@ -121,7 +121,7 @@ func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	if s.cluster.AppliedIndex() >= index {
 		return nil
 	}
-	if f.level == wire.Bounded {
+	if f.consistency == wire.Bounded {
 		if err := s.cluster.Bounded(); err != nil && !s.justStarted() {
 			return err
 		}

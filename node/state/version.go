@@ -14,26 +14,26 @@ import (
 // therefore write the same rows, until an operator raises the level (dcann cluster upgrade). A new registry starts at
 // the highest level that all its nodes support. DESIGN.md in this directory explains how to add a level.
 const (
-	firstLevel = 1
-	MaxLevel   = 8 // the newest level that this release knows
+	firstClusterVersion = 1
+	MaxClusterVersion   = 8 // the newest level that this release knows
 
-	// LogLevel adds the Merkle log over the journal (the change feed). Policies get journal entries. So do seals, which
+	// VersionWithLog adds the Merkle log over the journal (the change feed). Policies get journal entries. So do seals, which
 	// record the root of the Merkle map. Checkpoints, the signed roots of the log, are published.
-	LogLevel = 4
+	VersionWithLog = 4
 
-	// zoneLevel adds journal entries for the versions of the root zone, the signed list of all registries.
-	zoneLevel = 5
+	// versionWithZone adds journal entries for the versions of the root zone, the signed list of all registries.
+	versionWithZone = 5
 
-	// federationLevel adds statements of foreign providers, moves between countries, and the change of operator.
-	federationLevel = 6
+	// versionWithFederation adds statements of foreign providers, moves between countries, and the change of operator.
+	versionWithFederation = 6
 
-	// grantsLevel adds two things to an organisation's record: a bound (max) on each declared use of data, and
+	// versionWithGrants adds two things to an organisation's record: a bound (max) on each declared use of data, and
 	// localhost addresses in test countries. It also changes two rules. Undone operations no longer count against
 	// quotas. A passport that moves here brings along a provider's statement even if the signing key has been retired.
-	grantsLevel = 7
+	versionWithGrants = 7
 
-	// signaturesLevel makes every node reject a committed command whose signature does not verify.
-	signaturesLevel = 8
+	// versionWithSignatures makes every node reject a committed command whose signature does not verify.
+	versionWithSignatures = 8
 )
 
 // CommandType says what a command does.
@@ -41,12 +41,12 @@ type CommandType uint8
 
 // The types of command. The table commands says how each is handled.
 const (
-	OperationCommand  CommandType = 1 // Bytes: the SD-JWT
-	StatusCommand     CommandType = 2 // Bytes: the compact JWS
-	AcceptanceCommand CommandType = 3 // Bytes: the compact JWS
-	PolicyCommand     CommandType = 4 // Bytes: the compact JWS
-	LevelCommand      CommandType = 5 // Bytes: the level, 4 bytes big-endian
-	TickCommand       CommandType = 6 // Bytes: none; triggers the scheduled work that is due
+	OperationCommand      CommandType = 1 // Bytes: the SD-JWT
+	StatusCommand         CommandType = 2 // Bytes: the compact JWS
+	AcceptanceCommand     CommandType = 3 // Bytes: the compact JWS
+	PolicyCommand         CommandType = 4 // Bytes: the compact JWS
+	ClusterVersionCommand CommandType = 5 // Bytes: the level, 4 bytes big-endian
+	TickCommand           CommandType = 6 // Bytes: none; triggers the scheduled work that is due
 
 	IncarnationCommand CommandType = 7  // marks a restore; Bytes: journal position and Raft index of the fork, 8 bytes each
 	SealCommand        CommandType = 8  // Bytes: none; seals all journal entries before it
@@ -70,37 +70,37 @@ func (t CommandType) String() string {
 
 // commands has the spec of each type of command. DESIGN.md lists what else a new type of statement needs.
 var commands = []commandSpec{
-	signedCommand(commandSpec{command: OperationCommand, name: "operation", level: 1, typ: registry.TypOperation},
+	signedCommand(commandSpec{command: OperationCommand, name: "operation", clusterVersion: 1, typ: registry.TypOperation},
 		registry.ParseOperation, registry.ReplayOperation, validateOperation),
-	signedCommand(commandSpec{command: StatusCommand, name: "status", level: 1, typ: registry.TypStatus,
+	signedCommand(commandSpec{command: StatusCommand, name: "status", clusterVersion: 1, typ: registry.TypStatus,
 		space: spaceStatus, entries: []registry.EntryType{registry.EntryActive, registry.EntrySuspended, registry.EntryRevoked}},
 		registry.ParseStatus, registry.ReplayStatus, validateStatus),
-	signedCommand(commandSpec{command: AcceptanceCommand, name: "acceptance", level: 1, typ: registry.TypAcceptance,
+	signedCommand(commandSpec{command: AcceptanceCommand, name: "acceptance", clusterVersion: 1, typ: registry.TypAcceptance,
 		space: spaceAcceptance, entries: []registry.EntryType{registry.EntryAccepted, registry.EntryWithdrawn}},
 		registry.ParseAcceptance, registry.ParseAcceptance, validateAcceptance),
-	signedCommand(commandSpec{command: PolicyCommand, name: "policy", level: 1, typ: registry.TypPolicy},
+	signedCommand(commandSpec{command: PolicyCommand, name: "policy", clusterVersion: 1, typ: registry.TypPolicy},
 		registry.ParseSignedPolicy, registry.ParseSignedPolicy, validatePolicy),
-	{command: LevelCommand, name: "level", level: 1, apply: (*applier).applyLevel},
-	{command: TickCommand, name: "tick", level: 1, apply: (*applier).applyTick},
-	{command: IncarnationCommand, name: "incarnation", level: 2, apply: (*applier).applyIncarnation},
-	{command: SealCommand, name: "seal", level: LogLevel, apply: (*applier).applySeal},
-	{command: CheckpointCommand, name: "checkpoint", level: LogLevel, apply: (*applier).applyCheckpoint},
-	{command: ZoneCommand, name: "zone version", level: zoneLevel, apply: (*applier).applyZone},
-	bundleCommand(commandSpec{command: ForeignAcceptanceCommand, name: "acceptance from abroad", level: federationLevel},
+	{command: ClusterVersionCommand, name: "level", clusterVersion: 1, apply: (*applier).applyClusterVersion},
+	{command: TickCommand, name: "tick", clusterVersion: 1, apply: (*applier).applyTick},
+	{command: IncarnationCommand, name: "incarnation", clusterVersion: 2, apply: (*applier).applyIncarnation},
+	{command: SealCommand, name: "seal", clusterVersion: VersionWithLog, apply: (*applier).applySeal},
+	{command: CheckpointCommand, name: "checkpoint", clusterVersion: VersionWithLog, apply: (*applier).applyCheckpoint},
+	{command: ZoneCommand, name: "zone version", clusterVersion: versionWithZone, apply: (*applier).applyZone},
+	bundleCommand(commandSpec{command: ForeignAcceptanceCommand, name: "acceptance from abroad", clusterVersion: versionWithFederation},
 		registry.ParseAcceptance, checkForeignAcceptance, (*applier).applyForeignAcceptance),
-	bundleCommand(commandSpec{command: ArrivalCommand, name: "arrival", level: federationLevel},
+	bundleCommand(commandSpec{command: ArrivalCommand, name: "arrival", clusterVersion: versionWithFederation},
 		registry.ParseArrival, checkArrival, (*applier).applyArrivalPage),
-	bundleCommand(commandSpec{command: DepartureCommand, name: "proof of arrival", level: federationLevel},
+	bundleCommand(commandSpec{command: DepartureCommand, name: "proof of arrival", clusterVersion: versionWithFederation},
 		registry.ParseArrival, checkDeparture, (*applier).applyDeparture),
-	{command: SuccessionCommand, name: "policy of another operator", level: federationLevel, apply: (*applier).applySuccession,
+	{command: SuccessionCommand, name: "policy of another operator", clusterVersion: versionWithFederation, apply: (*applier).applySuccession,
 		replay: asSigned(registry.ParseSignedPolicy)},
 }
 
 // addition is a field or value that signed objects may contain only from a certain level on. An older release cannot
 // parse such an object, and would stop if it were committed.
 type addition struct {
-	level uint32
-	name  string // for error messages, such as "record.uses[].max"
+	clusterVersion uint32
+	name           string // for error messages, such as "record.uses[].max"
 
 	// in reports whether object, a registry.Signed, contains the addition.
 	in func(object any) bool
@@ -108,14 +108,14 @@ type addition struct {
 
 // additions lists everything added after level 1.
 var additions = []addition{
-	{federationLevel, "a transfer", func(o any) bool {
+	{versionWithFederation, "a transfer", func(o any) bool {
 		op, ok := o.(*registry.Operation)
 		return ok && op.Act == registry.Transfer
 	}},
-	{grantsLevel, "record.uses[].max", inRecord(func(r *registry.Record) bool {
+	{versionWithGrants, "record.uses[].max", inRecord(func(r *registry.Record) bool {
 		return slices.ContainsFunc(r.Uses, func(u registry.Purpose) bool { return u.Max != nil })
 	})},
-	{grantsLevel, "localhost:PORT in record.domain or record.endpoints", inRecord((*registry.Record).OnLocalhost)},
+	{versionWithGrants, "localhost:PORT in record.domain or record.endpoints", inRecord((*registry.Record).OnLocalhost)},
 }
 
 // inRecord makes an addition.in function from a predicate on the record that an operation contains.
@@ -130,19 +130,19 @@ func inRecord(has func(*registry.Record) bool) func(any) bool {
 //
 // Only the leader calls it. ApplyBatch does not need to: a committed object has passed this check, and a node that
 // cannot parse the object stops.
-func checkAdditions(all []addition, object any, level uint32) error {
+func checkAdditions(all []addition, object any, clusterVersion uint32) error {
 	for _, a := range all {
-		if a.level > level && a.in(object) {
-			return levelTooLow(a.name, a.level, level)
+		if a.clusterVersion > clusterVersion && a.in(object) {
+			return clusterVersionTooLow(a.name, a.clusterVersion, clusterVersion)
 		}
 	}
 	return nil
 }
 
-// levelTooLow returns the error for a feature that needs a higher level than the state has. Its kind is Invalid, the
+// clusterVersionTooLow returns the error for a feature that needs a higher level than the state has. Its kind is Invalid, the
 // same kind that a release without the feature returns.
-func levelTooLow(what string, needed, level uint32) error {
+func clusterVersionTooLow(what string, needed, clusterVersion uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at cluster version %d and the feature needs version %d: "+
-			"its operator can raise the cluster version once all nodes are upgraded (dcann cluster upgrade)", what, level, needed)
+			"its operator can raise the cluster version once all nodes are upgraded (dcann cluster upgrade)", what, clusterVersion, needed)
 }

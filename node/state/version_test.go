@@ -23,7 +23,7 @@ import (
 // Other nodes have applied it, so a node that merely refused it would silently go on with another state.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
-	fx := fixtureBelowSignaturesLevel(t) // a higher level rejects the commands that lack a valid signature
+	fx := fixtureBelowSignaturesVersion(t) // a higher level rejects the commands that lack a valid signature
 	person := fx.createPassport()
 
 	sign := func(typ, payload string) string {
@@ -69,7 +69,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 			Command{Type: PolicyCommand, Bytes: []byte(sign(registry.TypPolicy, `{"v":1,"fees":1}`))},
 			"unknown member",
 		},
-		{"a level of another length", Command{Type: LevelCommand, Bytes: []byte{1}}, "expected 4"},
+		{"a level of another length", Command{Type: ClusterVersionCommand, Bytes: []byte{1}}, "expected 4"},
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
 		{"an unknown type", Command{Type: 77}, "has no such command"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
@@ -110,7 +110,7 @@ func (fx *fixture) anyAcceptance() string {
 }
 
 // An object that uses a new feature is refused until the cluster has reached the level of that feature.
-func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
+func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 	t.Parallel()
 
 	// An invented feature that needs level 3.
@@ -121,21 +121,21 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 
 	with := &registry.Operation{Content: registry.Content{Record: &registry.Record{Name: "onward"}}}
 	cases := []struct {
-		object  any
-		level   uint32
-		refused bool
+		object         any
+		clusterVersion uint32
+		refused        bool
 	}{
-		{object: with, level: 2, refused: true},
-		{object: with, level: 3, refused: false},
-		{object: with, level: 4, refused: false},
-		{object: &registry.Operation{}, level: 2, refused: false},
-		{object: &registry.Policy{}, level: 2, refused: false},
+		{object: with, clusterVersion: 2, refused: true},
+		{object: with, clusterVersion: 3, refused: false},
+		{object: with, clusterVersion: 4, refused: false},
+		{object: &registry.Operation{}, clusterVersion: 2, refused: false},
+		{object: &registry.Policy{}, clusterVersion: 2, refused: false},
 	}
 
 	for _, tt := range cases {
-		err := checkAdditions(motto, tt.object, tt.level)
+		err := checkAdditions(motto, tt.object, tt.clusterVersion)
 		if (err != nil) != tt.refused {
-			t.Errorf("%T at level %d: got %v, want refused: %t", tt.object, tt.level, err, tt.refused)
+			t.Errorf("%T at level %d: got %v, want refused: %t", tt.object, tt.clusterVersion, err, tt.refused)
 		}
 		if err == nil {
 			continue
@@ -143,13 +143,15 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 
 		explains := strings.Contains(err.Error(), "record.motto") && strings.Contains(err.Error(), "dcann cluster upgrade")
 		if registry.KindOf(err) != registry.Invalid || !explains {
-			t.Errorf("%T at level %d: got %v, want invalid, naming the feature and the upgrade command", tt.object, tt.level, err)
+			t.Errorf("%T at level %d: got %v, want invalid, naming the feature and the upgrade command", tt.object, tt.clusterVersion, err)
 		}
 	}
 
 	// Every real feature belongs to a level that an upgrade can reach.
-	if i := slices.IndexFunc(additions, func(a addition) bool { return a.level <= firstLevel || a.level > MaxLevel }); i >= 0 {
-		t.Errorf("%s belongs to level %d, want %d to MaxLevel, %d", additions[i].name, additions[i].level, firstLevel+1, MaxLevel)
+	if i := slices.IndexFunc(additions, func(a addition) bool {
+		return a.clusterVersion <= firstClusterVersion || a.clusterVersion > MaxClusterVersion
+	}); i >= 0 {
+		t.Errorf("%s belongs to level %d, want %d to MaxLevel, %d", additions[i].name, additions[i].clusterVersion, firstClusterVersion+1, MaxClusterVersion)
 	}
 }
 
