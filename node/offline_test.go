@@ -24,7 +24,7 @@ func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
 	if _, err := Recover(t.Context(), n.config, RecoverOptions{Force: true, Check: refuse}); !errors.Is(err, refusal) {
 		t.Fatalf("got %v, want the error of the check", err)
 	}
-	if seen.Index < status.LogLast || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Incarnations) != 1 {
+	if seen.Index < status.LogLast || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Timelines) != 1 {
 		t.Errorf("the check got %+v, want at least index %d, term %d, the country and one incarnation",
 			seen, status.LogLast, status.Term)
 	}

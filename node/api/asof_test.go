@@ -232,7 +232,7 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 		index := func(a answer) uint64 {
 			t.Helper()
 			c, err := wire.ParseCursor(a.Header.Get("Dcann-Index"))
-			if err != nil || c.Incarnation != f.store.Incarnations().Present().Number {
+			if err != nil || c.Epoch != f.store.Timelines().Present().Epoch {
 				t.Fatalf("Dcann-Index: got error %v in %v, want a cursor of the current incarnation", err, a.Header)
 			}
 			return c.Number()
@@ -249,13 +249,13 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 
 			cl.submit = func() (state.Result, error) {
 				return state.Result{
-					ID:          op.ID,
-					Op:          op.Name,
-					Seq:         1,
-					Position:    1,
-					Index:       1 << 40,
-					Known:       known,
-					Incarnation: f.store.Incarnations().Present().Number,
+					ID:       op.ID,
+					Op:       op.Name,
+					Seq:      1,
+					Position: 1,
+					Index:    1 << 40,
+					Known:    known,
+					Epoch:    f.store.Timelines().Present().Epoch,
 				}, nil
 			}
 			if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, status)); n != 1<<40 {

@@ -21,10 +21,10 @@ import (
 // restoredTwice is the history of a journal that was restored twice from the same backup. The backup has 3 entries,
 // up to Raft index 20.
 // Each row says at which journal position and Raft index an incarnation branched off.
-var restoredTwice = state.Incarnations{
-	{Number: 100, Position: 0, Index: 2, Began: 2},
-	{Number: 200, Position: 3, Index: 20, Began: 23},
-	{Number: 300, Position: 3, Index: 20, Began: 24},
+var restoredTwice = state.Timelines{
+	{Epoch: 100, Position: 0, Index: 2, Began: 2},
+	{Epoch: 200, Position: 3, Index: 20, Began: 23},
+	{Epoch: 300, Position: 3, Index: 20, Began: 24},
 }
 
 // A cursor has the form INCARNATION.POSITION. Each restore begins a new incarnation of the journal.
@@ -32,9 +32,9 @@ var restoredTwice = state.Incarnations{
 // suggests the last position that both histories share. Level 1 is the state format that has no incarnations yet.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
-	founded := state.Incarnations{{Number: 500, Position: 0, Index: 2}, {Number: 600, Position: 0, Index: 2}}
+	founded := state.Timelines{{Epoch: 500, Position: 0, Index: 2}, {Epoch: 600, Position: 0, Index: 2}}
 	for name, c := range map[string]struct {
-		history   state.Incarnations
+		history   state.Timelines
 		after     string
 		accepted  string // the cursor after which events continue; empty: it is refused
 		suggested string // the cursor that a refusal suggests
@@ -203,7 +203,7 @@ func (d manualCluster) create(t *testing.T) {
 
 // If a new incarnation begins while a stream is open, the stream continues only if the journal still holds
 // everything that it has told. A node that was recovered may have to take back entries that it has shown.
-func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
+func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
@@ -263,9 +263,9 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	// Level 2 begins the first incarnation. The open stream continues in it.
 	d.apply(t, clusterVersion)
 	d.create(t)
-	firstIncarnation := st.Incarnations().Present().Number
-	if e := event(old); e.Cursor != wire.CursorAt(firstIncarnation, 2) {
-		t.Errorf("at level 2 the cursor is %s, want %d.2", e.Cursor, firstIncarnation)
+	firstTimeline := st.Timelines().Present().Epoch
+	if e := event(old); e.Cursor != wire.CursorAt(firstTimeline, 2) {
+		t.Errorf("at level 2 the cursor is %s, want %d.2", e.Cursor, firstTimeline)
 	}
 
 	// The stream "ahead" reads position 3. Then a new incarnation begins at that position.
@@ -273,18 +273,18 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	d.create(t)
 	event(ahead) // position 3
 
-	d.apply(t, state.IncarnationProposal(3, 0))
-	secondIncarnation := st.Incarnations().Present().Number
+	d.apply(t, state.TimelineProposal(3, 0))
+	secondTimeline := st.Timelines().Present().Epoch
 	fresh := follow("2")
 	d.create(t)
-	if e := event(fresh); e.Cursor != wire.CursorAt(secondIncarnation, 3) {
-		t.Errorf("after the new incarnation the cursor is %s, want %d.3", e.Cursor, secondIncarnation)
+	if e := event(fresh); e.Cursor != wire.CursorAt(secondTimeline, 3) {
+		t.Errorf("after the new incarnation the cursor is %s, want %d.3", e.Cursor, secondTimeline)
 	}
 
-	d.apply(t, state.IncarnationProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
+	d.apply(t, state.TimelineProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
 	event(fresh)
 	d.create(t)
-	if e := event(fresh); e.Cursor != wire.CursorAt(st.Incarnations().Present().Number, 5) {
+	if e := event(fresh); e.Cursor != wire.CursorAt(st.Timelines().Present().Epoch, 5) {
 		t.Errorf("an unaffected stream continues with %s, want position 5 of the current incarnation", e.Cursor)
 	}
 
@@ -295,7 +295,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		}
 	}
 
-	res, err := http.Get(server.URL + wire.PathEvents + "?follow=false&after=" + wire.CursorAt(firstIncarnation, 3).String())
+	res, err := http.Get(server.URL + wire.PathEvents + "?follow=false&after=" + wire.CursorAt(firstTimeline, 3).String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -303,7 +303,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 
 	body, _ := io.ReadAll(res.Body)
 	if res.StatusCode != http.StatusConflict ||
-		!strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Incarnations().Present().Number, 2).String()+`"`) {
+		!strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Timelines().Present().Epoch, 2).String()+`"`) {
 		t.Errorf("reconnect with the old cursor: got %s %s, want 409 that suggests position 2", res.Status, body)
 	}
 }

@@ -41,10 +41,10 @@ type eventPages struct {
 // journalState changes when existing entries would render differently, which invalidates the cache. erasure rises when a record
 // is erased, which may remove content from its events. incarnation rises with a restore from a backup, and is part of each
 // event's cursor.
-type journalState struct{ erasure, incarnation uint64 }
+type journalState struct{ erasure, epoch uint64 }
 
 func (a journalState) before(b journalState) bool {
-	return a.erasure < b.erasure || a.incarnation < b.incarnation
+	return a.erasure < b.erasure || a.epoch < b.epoch
 }
 
 type eventKey struct {
@@ -99,7 +99,7 @@ func (s *eventHandlers) cachedPage(want *eventQuery) *eventPage {
 }
 
 func (s *eventHandlers) journalState() journalState {
-	return journalState{s.state.ErasureIndex(), s.state.Incarnations().Present().Number}
+	return journalState{s.state.ErasureIndex(), s.state.Timelines().Present().Epoch}
 }
 
 // renderEvents renders the next page for want. The caller has acquired the semaphore renderTokens, and renderEvents releases
@@ -144,7 +144,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 
 		for i := range entries {
 			e := &entries[i]
-			page.next = wire.CursorAt(e.Incarnation, e.Position)
+			page.next = wire.CursorAt(e.Epoch, e.Position)
 			if e.Type == registry.EntrySeal && !want.seals {
 				continue
 			}
@@ -181,7 +181,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 		return dst, registry.Errorf(registry.Internal, "journal entry %d has the unknown type %d", e.Position, e.Type)
 	}
 
-	cursor := wire.CursorAt(e.Incarnation, e.Position)
+	cursor := wire.CursorAt(e.Epoch, e.Position)
 	if sse {
 		dst = append(dst, "id: "...)
 		dst = cursor.Append(dst)

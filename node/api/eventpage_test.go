@@ -12,7 +12,7 @@ import (
 func TestEventPageCache(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
-	journal := journalState{erasure: 5, incarnation: 1}
+	journal := journalState{erasure: 5, epoch: 1}
 
 	// The journal has 10 entries; its length is the second argument of get. lastPage reaches its end, and fullPage stops
 	// before that because it is full.
@@ -47,8 +47,8 @@ func TestEventPageCache(t *testing.T) {
 	}
 
 	for name, next := range map[string]journalState{
-		"an erasure": {erasure: 6, incarnation: 1},
-		"a restore":  {erasure: 5, incarnation: 2},
+		"an erasure": {erasure: 6, epoch: 1},
+		"a restore":  {erasure: 5, epoch: 2},
 	} {
 		if pages.get(next, 10, &fullQuery) != nil {
 			t.Errorf("a page outlives %s", name)
@@ -56,7 +56,7 @@ func TestEventPageCache(t *testing.T) {
 	}
 
 	// A page rendered before an erasure must not replace one rendered after it.
-	erased := journalState{erasure: 6, incarnation: 1}
+	erased := journalState{erasure: 6, epoch: 1}
 	pages.put(erased, &fullQuery, lastPage)
 	pages.put(journal, &fullQuery, fullPage) // by a stream that was slow
 	if pages.get(erased, 10, &fullQuery) != lastPage {

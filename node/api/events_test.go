@@ -237,7 +237,7 @@ func TestEventsLive(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
-		present := f.store.Incarnations().Present().Number
+		present := f.store.Timelines().Present().Epoch
 		start := wire.CursorAt(present, f.store.NextPosition()-1)
 		w := f.followEvents(wire.EventsPath(start, 0, true))
 		s := f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/html, text/event-stream")

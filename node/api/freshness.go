@@ -112,7 +112,7 @@ func (s *localState) justStarted() bool {
 // waitIndex waits until this node has applied min_index. It fails early if a bounded read would be refused anyway.
 // readBarrier repeats that check afterwards, because this node may lose its leader during the wait.
 func (s *localState) waitIndex(ctx context.Context, f freshness) error {
-	check := func() error { return validateMinIndex(s.state.Incarnations(), f.minIndex) }
+	check := func() error { return validateMinIndex(s.state.Timelines(), f.minIndex) }
 	if err := s.checkCaughtUp(ctx, check); err != nil {
 		return err
 	}

@@ -126,7 +126,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 			cacheControl = valueNoStore // no majority has confirmed these hashes yet
 		}
 
-		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
+		if present := s.state.Timelines().Present().Epoch; epoch != 0 && epoch != present {
 			return registry.Errorf(registry.NotFound, "the log of epoch %d is not available: "+
 				"this registry serves only the log of epoch %d", epoch, present)
 		}

@@ -100,8 +100,8 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 
 		for _, i := range []int{2, 4} {
 			want := wire.Event{
-				Position: uint64(i), Cursor: wire.CursorAt(entries[i].Incarnation, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
-				Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Incarnations().Present().Number,
+				Position: uint64(i), Cursor: wire.CursorAt(entries[i].Epoch, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
+				Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Timelines().Present().Epoch,
 			}
 			if events[i] != want {
 				t.Errorf("seal event: got %+v, want %+v", events[i], want)
@@ -125,7 +125,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 		w := f.followEvents(wire.PathEvents)
 		w.event() // the policy
 		w.next(func(line string) bool { return line == "" })
-		last := wire.CursorAt(f.store.Incarnations().Present().Number, f.store.NextPosition()-1)
+		last := wire.CursorAt(f.store.Timelines().Present().Epoch, f.store.NextPosition()-1)
 		d.create(t)
 		w.event()
 

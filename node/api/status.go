@@ -44,9 +44,9 @@ func (s statusHandlers) registry(c echo.Context) error {
 
 	s.asOf().put(c.Response().Header())
 	restorePending := s.restorePending() // read first, so that "false" never accompanies the log that has ended
-	var incarnation *wire.Incarnation    // the restore epoch, which rises when the registry is restored from a backup
-	if i := s.state.Incarnations().Present(); i.Number > 0 {
-		incarnation = &wire.Incarnation{Number: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
+	var timeline *wire.Timeline          // the restore epoch, which rises when the registry is restored from a backup
+	if i := s.state.Timelines().Present(); i.Epoch > 0 {
+		timeline = &wire.Timeline{Epoch: i.Epoch, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}
 
 	var witnesses string
@@ -59,7 +59,7 @@ func (s statusHandlers) registry(c echo.Context) error {
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return writeJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
-		Incarnation: incarnation, Federated: s.state.Federated(), RestorePending: restorePending,
+		Timeline: timeline, Federated: s.state.Federated(), RestorePending: restorePending,
 		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
 		Policy: *p, Withheld: withheld, Witnesses: witnesses,

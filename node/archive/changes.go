@@ -36,9 +36,9 @@ type ChangesHeader struct {
 	Node    string `json:"node"`    // name of the node that made it
 	Version string `json:"version"` // version of the release that made it
 
-	// Incarnation is the random name of the journal's incarnation, in hexadecimal. It says which timeline the indexes belong
+	// Timeline is the random name of the journal's incarnation, in hexadecimal. It says which timeline the indexes belong
 	// to: they repeat in other registries, and after a restore.
-	Incarnation string `json:"incarnation"`
+	Timeline string `json:"incarnation"`
 
 	After     uint64    `json:"after"`     // the file continues a state that has applied this Raft index
 	Index     uint64    `json:"index"`     // of the last entry; equal to After if there is none

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	sampleHeader  = ChangesHeader{Country: "xa", Node: "n1", Incarnation: "0a", After: 4, Index: 7, Term: 3, StateHash: "ff"}
+	sampleHeader  = ChangesHeader{Country: "xa", Node: "n1", Timeline: "0a", After: 4, Index: 7, Term: 3, StateHash: "ff"}
 	sampleEntries = []state.Entry{{Index: 5, Term: 2, Data: []byte("batch")}, {Index: 7, Term: 3, Configuration: true, Data: []byte("c")}}
 )
 

@@ -56,7 +56,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 	if err := c.checkHasData(); err != nil {
 		return h, err
 	}
-	if len(st.Incarnations()) == 0 {
+	if len(st.Timelines()) == 0 {
 		return h, registry.Errorf(registry.Conflict, "the changes of a registry at cluster version 1 cannot be backed up: "+
 			"run dcann cluster upgrade")
 	}
@@ -72,7 +72,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 
 	for {
 		index, term := st.Applied()
-		incarnation := st.Incarnations().Present()
+		timeline := st.Timelines().Present()
 		hashed, hash := st.StateHash()
 		if hashed != index { // an entry was applied between the calls
 			continue
@@ -80,8 +80,8 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 
 		return archive.ChangesHeader{
 			Country: string(st.Policy().Country), Node: c.cfg.Name, Version: c.cfg.Version,
-			Incarnation: hex.EncodeToString(incarnation.Name[:]),
-			After:       index, Index: index, Term: term, StateHash: hex.EncodeToString(hash[:]),
+			Timeline: hex.EncodeToString(timeline.Name[:]),
+			After:    index, Index: index, Term: term, StateHash: hex.EncodeToString(hash[:]),
 			Created: time.Now().UTC(),
 		}, nil
 	}

@@ -68,7 +68,7 @@ func (l *leadership) establish() {
 	if !l.raiseInitialClusterVersion(ctx) {
 		return
 	}
-	if err := l.beginIncarnation(ctx); err != nil {
+	if err := l.beginTimeline(ctx); err != nil {
 		return
 	}
 
@@ -160,12 +160,12 @@ func (l *leadership) allSupportMaxClusterVersion() bool {
 	return true
 }
 
-// beginIncarnation starts a new incarnation of the journal, if this node was restored or recovered and none has started since.
+// beginTimeline starts a new incarnation of the journal, if this node was restored or recovered and none has started since.
 //
 // The journal is the numbered list of all accepted writes, which clients follow. A restore loses its end, so new writes reuse
 // the positions of lost ones. The incarnation is a generation number that lets clients tell the two apart, so it has to change
 // before the first write.
-func (l *leadership) beginIncarnation(ctx context.Context) error {
+func (l *leadership) beginTimeline(ctx context.Context) error {
 	const versionWithTimelines = 2 // the first level that has incarnations
 	if l.data.State.ClusterVersion() < versionWithTimelines {
 		return nil
@@ -175,6 +175,6 @@ func (l *leadership) beginIncarnation(ctx context.Context) error {
 	if err != nil || !diverged {
 		return err
 	}
-	_, err = l.AppendOwn(ctx, state.IncarnationProposal(position, index))
+	_, err = l.AppendOwn(ctx, state.TimelineProposal(position, index))
 	return err
 }

@@ -44,7 +44,7 @@ func newChronicle(t *testing.T, clusterVersion uint32) *chronicle {
 	raise, err := c.store.ClusterVersionProposal(clusterVersion)
 	check(t, err)
 	c.add(raise.Command())
-	c.incarnation = fmt.Sprintf("%x", c.store.Incarnations().Present().Name)
+	c.timeline = fmt.Sprintf("%x", c.store.Timelines().Present().Name)
 
 	c.add(c.policy(c.accreditation, func(*registry.Policy) {}))
 	c.publish()

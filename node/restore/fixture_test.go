@@ -40,10 +40,10 @@ func openState(t *testing.T) *state.Store {
 
 // history is the first six Raft entries of a registry.
 type history struct {
-	entries     []state.Entry
-	hashes      map[uint64]string // of the state, by index
-	incarnation string
-	key         *age.X25519Identity // the operator's
+	entries  []state.Entry
+	hashes   map[uint64]string // of the state, by index
+	timeline string
+	key      *age.X25519Identity // the operator's
 }
 
 func newHistory(t *testing.T) *history {
@@ -52,7 +52,7 @@ func newHistory(t *testing.T) *history {
 	clusterVersion, err := store.ClusterVersionProposal(state.MaxClusterVersion)
 	check(t, err)
 	h.apply(t, store, clusterVersion)
-	h.incarnation = fmt.Sprintf("%x", store.Incarnations().Present().Name)
+	h.timeline = fmt.Sprintf("%x", store.Timelines().Present().Name)
 
 	signer := testkit.Key()
 	policy := registry.DefaultPolicy("xz")
@@ -101,13 +101,13 @@ func headerOf(store *state.Store) archive.Header {
 // a backup's format to Restore.Unpack, so a backup here has the entries after 0.
 func (h *history) write(t *testing.T, dir, file string) string {
 	has := func(mark string) bool { return strings.Contains(file, ":"+mark) }
-	header := archive.ChangesHeader{Country: "xz", Node: "n1", Incarnation: h.incarnation, Term: 1}
+	header := archive.ChangesHeader{Country: "xz", Node: "n1", Timeline: h.timeline, Term: 1}
 	_, err := fmt.Sscanf(file, "%d-%d", &header.After, &header.Index)
 	check(t, err)
 	header.StateHash = h.hashes[header.Index]
 	header.Created = timeOf(header.Index).Add(time.Second)
 
-	stem := "registry-xz-n1-" + header.Created.Format("20060102T150405Z") + "-" + TimelineOf(h.incarnation)
+	stem := "registry-xz-n1-" + header.Created.Format("20060102T150405Z") + "-" + TimelineOf(h.timeline)
 	name := fmt.Sprintf("changes-%s-%d-%d-1.changes", stem, header.After, header.Index)
 	if header.After == 0 {
 		name = fmt.Sprintf("%s-%d.backup", stem, header.Index)
@@ -120,7 +120,7 @@ func (h *history) write(t *testing.T, dir, file string) string {
 	case has("wrong-hash"):
 		header.StateHash = h.hashes[1]
 	case has("foreign"):
-		header.Incarnation = strings.Repeat("f", 32)
+		header.Timeline = strings.Repeat("f", 32)
 	case has("renamed"):
 		header.After--
 	}

@@ -43,7 +43,7 @@ func honestChronicle(t *testing.T, random *rand.Rand, clusterVersion uint32) *ch
 // longer fits is dropped, or replaced by the forger's own.
 func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string) {
 	t := honest.t
-	forged = &chronicle{history: &history{hashes: map[uint64]string{}, key: honest.key, incarnation: honest.incarnation},
+	forged = &chronicle{history: &history{hashes: map[uint64]string{}, key: honest.key, timeline: honest.timeline},
 		t: t, store: openState(t), zones: 100}
 	target := 4 + random.IntN(len(honest.entries)-4)
 	how = []string{"drop", "spoil", "backdate", "postdate", "add a bad create", "add a create", "add a zone"}[random.IntN(7)]

@@ -32,7 +32,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 
 	var beside []backups.ChangeFile
 	done, err := r.install(ctx, in, func(st *state.Store, h archive.Header) ([]backups.ChangeFile, error) {
-		own := PresentTimeline(st.Incarnations())
+		own := PresentTimeline(st.Timelines())
 		if r.Timeline != "" && r.Timeline != own {
 			return nil, backups.Usagef("--timeline is %.30q, but this backup is of the timeline %s", r.Timeline, own)
 		}
@@ -42,7 +42,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 			around = r.listBeside(ctx)
 		}
 		timelines := around.Of(backups.RegistrySeries(h.Country, "")).Timelines()
-		if doubt := Doubt(st.Incarnations(), timelines); doubt != "" && r.Timeline == "" {
+		if doubt := Doubt(st.Timelines(), timelines); doubt != "" && r.Timeline == "" {
 			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
 		}
 

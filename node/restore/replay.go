@@ -75,7 +75,7 @@ func (r *replayer) run(ctx context.Context) error {
 
 // replay applies the change files, and checks that none is missing.
 func (r *replayer) replay(ctx context.Context) error {
-	own, foreign := sortOut(r.files, r.store.Incarnations(), r.result.Backup.Created)
+	own, foreign := sortOut(r.files, r.store.Timelines(), r.result.Backup.Created)
 	r.foreign = foreign
 	if err := r.applyAll(ctx, own); err != nil {
 		return err
@@ -119,8 +119,8 @@ func (r *replayer) replay(ctx context.Context) error {
 
 // sortOut returns the files of the backup's timeline, and the files of unknown timelines that are no older than the backup.
 // It drops all others, which are left over from before an earlier restore.
-func sortOut(all []backups.ChangeFile, incarnations state.Incarnations, created time.Time) (own, foreign []backups.ChangeFile) {
-	known := Lineage(incarnations)
+func sortOut(all []backups.ChangeFile, timelines state.Timelines, created time.Time) (own, foreign []backups.ChangeFile) {
+	known := Lineage(timelines)
 	for _, f := range all {
 		i := slices.Index(known, f.Timeline)
 		switch {

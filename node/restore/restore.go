@@ -240,7 +240,7 @@ func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backup
 	defer in.Close()
 
 	return r.install(ctx, in, func(st *state.Store, _ archive.Header) ([]backups.ChangeFile, error) {
-		if doubt := Doubt(st.Incarnations(), plan.Earlier); doubt != "" {
+		if doubt := Doubt(st.Timelines(), plan.Earlier); doubt != "" {
 			return nil, backups.Ambiguous("nothing was restored: "+doubt, append(plan.Earlier, plan.Timeline))
 		}
 		return plan.Changes, nil

@@ -165,8 +165,8 @@ func TestRestoreWithKeyCountsUnusedPlainFiles(t *testing.T) {
 
 func TestDoubtOfTimelines(t *testing.T) {
 	restored := timeOf(10)
-	incarnations := state.Incarnations{{Name: [16]byte{1}}, {Name: [16]byte{2}, Number: uint64(restored.UnixMilli())}}
-	lineage := Lineage(incarnations)
+	timelines := state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}, Epoch: uint64(restored.UnixMilli())}}
+	lineage := Lineage(timelines)
 
 	for name, test := range map[string]struct {
 		timeline backups.Timeline
@@ -178,7 +178,7 @@ func TestDoubtOfTimelines(t *testing.T) {
 		"its parent went on":   {backups.Timeline{ID: lineage[0], Last: timeOf(11)}, "side by side"},
 		"unrelated":            {backups.Timeline{ID: "0123456789ab", Last: timeOf(1)}, "does not continue"},
 	} {
-		got := Doubt(incarnations, []backups.Timeline{test.timeline})
+		got := Doubt(timelines, []backups.Timeline{test.timeline})
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}

@@ -62,7 +62,7 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 
 		// If no incarnation has begun since the earlier recovery, clients have not been told of that recovery yet. So keep
 		// the earlier point from which the history may differ.
-		if d.State.Incarnations().Present().Began <= earlier.Index {
+		if d.State.Timelines().Present().Began <= earlier.Index {
 			r.Position = min(r.Position, earlier.Position)
 			r.Applied = min(r.Applied, earlier.Applied)
 		}
@@ -151,7 +151,7 @@ func distantTerm(last uint64) uint64 {
 // clients saw before a restore or a recovery. diverged is false if there has been neither since the current incarnation
 // of the journal began (DESIGN 8).
 func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
-	began := d.State.Incarnations().Present().Began
+	began := d.State.Timelines().Present().Began
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()
 

@@ -17,8 +17,8 @@ type Survivor struct {
 
 	// Country and Incarnations come from the state. After a crash the state is behind the log, so the newest incarnation can
 	// be missing. Both are empty if the node crashed before it first flushed its state.
-	Country      registry.Country
-	Incarnations state.Incarnations
+	Country   registry.Country
+	Timelines state.Timelines
 
 	Voter     bool // false for a read replica, and for a node that was still joining
 	SignedLog bool // the registry has published a checkpoint, so its clients expect proofs
@@ -30,7 +30,7 @@ func (d *Data) survivor() (Survivor, error) {
 		return Survivor{}, err
 	}
 
-	s := Survivor{Incarnations: d.State.Incarnations(), Voter: slices.Contains(VotersAmong(members), d.node)}
+	s := Survivor{Timelines: d.State.Timelines(), Voter: slices.Contains(VotersAmong(members), d.node)}
 	s.Index, s.Term = d.LogEnd()
 	if policy := d.State.Policy(); policy != nil {
 		s.Country = policy.Country

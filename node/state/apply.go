@@ -113,7 +113,7 @@ func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
 		results[i].Index = e.Index
-		results[i].Incarnation = a.pending.incarnations.Present().Number
+		results[i].Epoch = a.pending.timelines.Present().Epoch
 	}
 
 	// Sweep again, because an erasure schedules work that is due immediately.

@@ -95,9 +95,9 @@ type Result struct {
 	Seq      uint64        // JournalEntry.Seq, or the number of the policy version, level or incarnation
 	Position uint64        // position in the journal; 0 for a policy and for a command without a journal entry
 
-	// Incarnation says which history Index and Position belong to: it changes when the cluster is restored from a
+	// Epoch says which history Index and Position belong to: it changes when the cluster is restored from a
 	// backup. It is 0 at level 1.
-	Incarnation uint64
+	Epoch uint64
 }
 
 // Entry is a committed Raft entry. Data is an encoded Batch or, if Configuration is set, an encoded Raft

@@ -283,14 +283,14 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 }
 
 // A restore from a backup begins a new incarnation. Its log has a new origin, and a checkpoint from before it is refused.
-func TestNewIncarnationStartsNewLog(t *testing.T) {
+func TestNewTimelineStartsNewLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.publish()
 	old := fx.store.Log().Published()
 	fx.seal()
 	late := fx.checkpointCommand(fx.unpublished())
-	epoch := fx.mustSucceed(fx.submit(IncarnationProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
+	epoch := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
 	fx.wantRefused(registry.Conflict, fx.propose(late)[0].Err)
 
 	for range 2 { // the second time after reloading from disk

@@ -39,7 +39,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	}
 
 	known.Index = row.Index
-	known.Incarnation = cur.incarnations.Present().Number
+	known.Epoch = cur.timelines.Present().Epoch
 	return known, nil
 }
 
@@ -74,7 +74,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	}
 
 	in := inputs{checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
-		zone: s.rootZone, epoch: cur.incarnations.Present().Number, keyring: s.Keyring, proved: &s.proved}
+		zone: s.rootZone, epoch: cur.timelines.Present().Epoch, keyring: s.Keyring, proved: &s.proved}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
 		// The record usually does not exist, and Bloom filters tell that without reading from the disk.
 		r := &bloomReader{db: s.db}

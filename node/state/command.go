@@ -84,7 +84,7 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	// From level 2 on, the journal has incarnations: each restore from a backup begins a new one, at the point where
 	// the histories diverge. The first incarnation has no predecessor, and simply begins here.
 	if before < 2 {
-		if _, err := a.beginIncarnation(a.counters.NextPosition, a.w.applied.Index); err != nil {
+		if _, err := a.beginTimeline(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err
 		}
 	}

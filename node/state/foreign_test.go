@@ -93,7 +93,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	fx := n.xa
 	successor := testkit.Key()
 	alice := fx.createPassport()
-	epoch := fx.store.Incarnations().Present().Number
+	epoch := fx.store.Timelines().Present().Epoch
 
 	// submitNextPolicy signs a policy with the key by. The policy makes to the accreditation key.
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {

@@ -45,7 +45,7 @@ type JournalEntry struct {
 	ID         registry.ID     // of an organisation; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
 
-	Incarnation uint64 // the journal's restore epoch when the entry was read; see type Incarnation
+	Epoch uint64 // the journal's restore epoch when the entry was read; see type Timeline
 }
 
 // Leaf returns the entry as a leaf of the log (DESIGN 11).

@@ -24,7 +24,7 @@ import (
 // Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies
 // contain the signed object, which costs one or two more reads each.
 //
-// The entries and their Incarnation (the number that changes with each restore from a backup) come from the same
+// The entries and their Timeline (the number that changes with each restore from a backup) come from the same
 // commit. Otherwise an entry could be labelled with an incarnation that has a different entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	cur := s.visible.Load() // before the snapshot, which may be newer
@@ -53,7 +53,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 				break
 			}
 		}
-		row.entry.Incarnation = cur.incarnations.Present().Number
+		row.entry.Epoch = cur.timelines.Present().Epoch
 		entries = append(entries, row.entry)
 	}
 	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {

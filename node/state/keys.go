@@ -155,12 +155,12 @@ var (
 	keyPassports     = []byte("lpassports")
 	keyScrub         = []byte("lscrub")
 	keyCounters      = []byte("mcounters")
-	keyIncarnation   = []byte("mincarnation")
+	keyTimeline      = []byte("mincarnation")
 	keyFirstPolicy   = []byte("mfirstpolicy")
 )
 
-func incarnationKey(number uint64) []byte {
-	return binary.BigEndian.AppendUint64(keyIncarnation[:len(keyIncarnation):len(keyIncarnation)], number)
+func timelineKey(number uint64) []byte {
+	return binary.BigEndian.AppendUint64(keyTimeline[:len(keyTimeline):len(keyTimeline)], number)
 }
 
 func policyKey(version uint64) []byte {

@@ -74,7 +74,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 		return Result{}, err
 	}
 
-	epoch := a.pending.incarnations.Present().Number
+	epoch := a.pending.timelines.Present().Epoch
 	a.w.trees = a.db.NewBatch()
 	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
 	if err != nil {

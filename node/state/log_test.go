@@ -234,8 +234,8 @@ func TestSealCommand(t *testing.T) {
 		t.Errorf("first seal: r[0].Err = %v, want nil", r[0].Err)
 	case r[0].Position != next:
 		t.Errorf("first seal: r[0].Position = %v, want %v", r[0].Position, next)
-	case r[0].Seq != fx.store.Incarnations().Present().Number:
-		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Incarnations().Present().Number)
+	case r[0].Seq != fx.store.Timelines().Present().Epoch:
+		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Timelines().Present().Epoch)
 	}
 
 	switch {
@@ -536,7 +536,7 @@ func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 		fx := newFixture(t)
 		fx.now = fx.now - window + registry.Millis(i)
 		fx.index += uint64(i) // the index decides the seed
-		epochs[i] = fx.mustSucceed(fx.submit(IncarnationProposal(0, 1), nil, nil)).Seq
+		epochs[i] = fx.mustSucceed(fx.submit(TimelineProposal(0, 1), nil, nil)).Seq
 	}
 
 	if epochs[0] == epochs[1] {

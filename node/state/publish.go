@@ -129,9 +129,9 @@ func (s *Store) addSealProof(p *Publication) error {
 
 // loadPublications reads the last checkpoint of each incarnation, and rebuilds the map as of the published seal.
 func (s *Store) loadPublications(into *visibleState) error {
-	for _, i := range into.incarnations {
+	for _, i := range into.timelines {
 		var row checkpointRow
-		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		found, err := committed{s.db}.view(checkpointKey(i.Epoch), func(v []byte) error { return decodeRow(v, &row) })
 		// The checkpoint of the previous incarnation, if there was one, becomes a former checkpoint.
 		into.endPublication()
 		if found && err == nil {
@@ -182,7 +182,7 @@ func (cur *visibleState) endPublication() {
 // sealed reports whether the log ends in a seal of the present incarnation.
 func (cur *visibleState) sealed() bool {
 	_, epoch, ok := cur.lastLeaf.Seal()
-	return ok && epoch == cur.incarnations.Present().Number
+	return ok && epoch == cur.timelines.Present().Epoch
 }
 
 // Log gives signers and readers access to a store's Merkle log (DESIGN 11, 13). It is safe for concurrent use.
@@ -206,9 +206,9 @@ func (l Log) Latest() (*Publication, error) {
 		return p, nil
 	}
 
-	for _, i := range slices.Backward(l.s.Incarnations()) {
+	for _, i := range slices.Backward(l.s.Timelines()) {
 		var row checkpointRow
-		found, err := committed{l.s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		found, err := committed{l.s.db}.view(checkpointKey(i.Epoch), func(v []byte) error { return decodeRow(v, &row) })
 		if err != nil {
 			return nil, err
 		}
@@ -265,20 +265,20 @@ func (l Log) Former() []string { return l.s.visible.Load().former }
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	cur := l.s.visible.Load()
 	log := cur.trees.Log
-	present := cur.incarnations.Present()
+	present := cur.timelines.Present()
 	if !cur.sealed() || cur.publication != nil && cur.publication.Size == log.Size() {
 		return c, false
 	}
 
 	// The origin ends in the incarnation's number, unless the journal was certainly never restored. That is certain
 	// only if the first incarnation began with an empty journal: the first cluster version did not record restores.
-	suffix := present.Number
-	if len(cur.incarnations) == 1 && present.Position == 0 {
+	suffix := present.Epoch
+	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
 	}
 	return proof.Checkpoint{
 		Origin: proof.Origin(host, cur.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
-		Epoch: present.Number, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
+		Epoch: present.Epoch, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
 	}, true
 }
 

@@ -303,7 +303,7 @@ func (h *followedHistory) restore() {
 
 	h.formerLogs += "log " + h.xa.store.Log().Published().Key + "\n"
 	backup.now = h.xa.now
-	backup.mustSucceed(backup.submit(IncarnationProposal(backup.store.NextPosition(), backup.index), nil, nil))
+	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
 	backup.publish()
 	h.xa = backup
 	h.setZone(h.formerLogs)

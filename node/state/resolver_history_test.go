@@ -203,7 +203,7 @@ func (h *rememberedHistory) restore() {
 	h.change(p)
 
 	// The trust file names the new log early, so that the resolver has verified its histories with the same file.
-	backup.mustSucceed(backup.submit(IncarnationProposal(backup.store.NextPosition(), backup.index), nil, nil))
+	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
 	backup.publish()
 	old := "log " + h.xa.store.Log().Published().Key + "\n"
 	h.setZone(h.formerLogs + "log " + backup.store.Log().Published().Key + "\n")

@@ -195,8 +195,8 @@ type countersRow struct {
 	Policy         uint64 // version of the policy in force; 0 if there is none
 }
 
-// incarnationRow is an Incarnation without its number, which is in the key.
-type incarnationRow struct {
+// timelineRow is an Timeline without its number, which is in the key.
+type timelineRow struct {
 	_        struct{} `cbor:",toarray"`
 	Name     [16]byte
 	Position uint64

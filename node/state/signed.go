@@ -83,7 +83,7 @@ type inputs struct {
 	// The leader pins the issuer's record: the command is rejected if the record has changed when the command is applied.
 	proposing bool
 	zone      Zone   // the keys of other countries' registries; set only when proposing
-	epoch     uint64 // changes with each restore from a backup (see Incarnation); set only when proposing
+	epoch     uint64 // changes with each restore from a backup (see Timeline); set only when proposing
 
 	// The leader's caches of providers, local and foreign; set only when proposing.
 	keyring func(registry.ID) (registry.Keyring, error)

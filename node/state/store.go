@@ -70,7 +70,7 @@ type visibleState struct {
 	policy        *registry.Policy
 	policyName    registry.OpID
 	firstDue      registry.Millis // time of the earliest scheduled task
-	incarnations  Incarnations
+	timelines     Timelines
 	passports     passportTally
 	trees         *trees.Trees // up to the last seal; below VersionWithLog, as far as FollowLog has got
 	lastLeaf      merkle.Leaf  // last leaf of the log; from the first seal on, it is always a seal
@@ -154,7 +154,7 @@ func (s *Store) load() error {
 			return err
 		}
 	}
-	cur.incarnations, err = loadIncarnations(s.db)
+	cur.timelines, err = loadTimelines(s.db)
 	if err != nil {
 		return err
 	}

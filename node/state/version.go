@@ -48,10 +48,10 @@ const (
 	ClusterVersionCommand CommandType = 5 // Bytes: the level, 4 bytes big-endian
 	TickCommand           CommandType = 6 // Bytes: none; triggers the scheduled work that is due
 
-	IncarnationCommand CommandType = 7  // marks a restore; Bytes: journal position and Raft index of the fork, 8 bytes each
-	SealCommand        CommandType = 8  // Bytes: none; seals all journal entries before it
-	CheckpointCommand  CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
-	ZoneCommand        CommandType = 10 // Bytes: the text of a registry.ZoneVersion
+	TimelineCommand   CommandType = 7  // marks a restore; Bytes: journal position and Raft index of the fork, 8 bytes each
+	SealCommand       CommandType = 8  // Bytes: none; seals all journal entries before it
+	CheckpointCommand CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
+	ZoneCommand       CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 
 	// For the next three, the client sends a statement with Merkle proofs from another country, joined by proof.Attach.
 	ForeignAcceptanceCommand CommandType = 11 // Bytes: a foreignAcceptance
@@ -82,7 +82,7 @@ var commands = []commandSpec{
 		registry.ParseSignedPolicy, registry.ParseSignedPolicy, validatePolicy),
 	{command: ClusterVersionCommand, name: "level", clusterVersion: 1, apply: (*applier).applyClusterVersion},
 	{command: TickCommand, name: "tick", clusterVersion: 1, apply: (*applier).applyTick},
-	{command: IncarnationCommand, name: "incarnation", clusterVersion: 2, apply: (*applier).applyIncarnation},
+	{command: TimelineCommand, name: "incarnation", clusterVersion: 2, apply: (*applier).applyTimeline},
 	{command: SealCommand, name: "seal", clusterVersion: VersionWithLog, apply: (*applier).applySeal},
 	{command: CheckpointCommand, name: "checkpoint", clusterVersion: VersionWithLog, apply: (*applier).applyCheckpoint},
 	{command: ZoneCommand, name: "zone version", clusterVersion: versionWithZone, apply: (*applier).applyZone},

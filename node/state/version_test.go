@@ -70,7 +70,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 			"unknown member",
 		},
 		{"a level of another length", Command{Type: ClusterVersionCommand, Bytes: []byte{1}}, "expected 4"},
-		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
+		{"an incarnation of another length", Command{Type: TimelineCommand, Bytes: []byte{1}}, "expected 16"},
 		{"an unknown type", Command{Type: 77}, "has no such command"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
 	}

@@ -113,8 +113,8 @@ func (r *reader) read(ctx context.Context) error {
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 
 	// A Cursor without an incarnation means the registry's incarnation at the time of the request.
-	if r.After.Next > 0 && r.After.Incarnation == 0 {
-		r.After.Incarnation = r.fresh.Index.Incarnation
+	if r.After.Next > 0 && r.After.Epoch == 0 {
+		r.After.Epoch = r.fresh.Index.Epoch
 	}
 	return err
 }

@@ -83,7 +83,7 @@ func TestEventsAfterARestore(t *testing.T) {
 
 // A reader begins after a plain number, without an incarnation, and receives no event. It still notices that
 // the registry was restored.
-func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
+func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var asked []string

@@ -14,8 +14,8 @@ import (
 // Its text form is <incarnation>.<number>, or "start" for the point before the first entry. A bare number is
 // also allowed, and refers to the registry's current incarnation. The zero Cursor is "start".
 type Cursor struct {
-	Incarnation uint64 // 0: the current incarnation
-	Next        uint64 // the number in the text, plus 1; 0: the beginning
+	Epoch uint64 // 0: the current incarnation
+	Next  uint64 // the number in the text, plus 1; 0: the beginning
 }
 
 // CursorStart is the text of the Cursor at the beginning.
@@ -25,15 +25,15 @@ const CursorStart = "start"
 const maxNumber = 1<<63 - 1
 
 // CursorAt returns the Cursor of an entry.
-func CursorAt(incarnation, number uint64) Cursor { return Cursor{incarnation, number + 1} }
+func CursorAt(epoch, number uint64) Cursor { return Cursor{epoch, number + 1} }
 
 // Number returns the number in the text, or 0 for the beginning.
 func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 
 // Before reports whether c is earlier than d. It compares the incarnations first, and then the numbers.
 func (c Cursor) Before(d Cursor) bool {
-	if c.Incarnation != d.Incarnation {
-		return c.Incarnation < d.Incarnation
+	if c.Epoch != d.Epoch {
+		return c.Epoch < d.Epoch
 	}
 	return c.Next < d.Next
 }
@@ -43,8 +43,8 @@ func (c Cursor) Append(dst []byte) []byte {
 	if c.Next == 0 {
 		return append(dst, CursorStart...)
 	}
-	if c.Incarnation > 0 {
-		dst = append(strconv.AppendUint(dst, c.Incarnation, 10), '.')
+	if c.Epoch > 0 {
+		dst = append(strconv.AppendUint(dst, c.Epoch, 10), '.')
 	}
 	return strconv.AppendUint(dst, c.Number(), 10)
 }
@@ -60,13 +60,13 @@ func ParseCursor(text string) (Cursor, error) {
 
 	var c Cursor
 	number := text
-	incarnation, rest, dotted := strings.Cut(text, ".")
+	epoch, rest, dotted := strings.Cut(text, ".")
 	if dotted {
-		n, ok := parseNumber(incarnation)
+		n, ok := parseNumber(epoch)
 		if !ok || n == 0 {
 			return Cursor{}, badCursor(text)
 		}
-		c.Incarnation = n
+		c.Epoch = n
 		number = rest
 	}
 

@@ -24,7 +24,7 @@ func TestCursor(t *testing.T) {
 		if err != nil || got != want || got.String() != text {
 			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
 		}
-		if text != "start" && CursorAt(want.Incarnation, want.Number()) != want {
+		if text != "start" && CursorAt(want.Epoch, want.Number()) != want {
 			t.Errorf("%s: CursorAt with its incarnation and its number %d gives a different cursor", text, want.Number())
 		}
 	}

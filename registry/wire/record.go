@@ -180,7 +180,7 @@ type Registry struct {
 	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // of logs that a restore ended
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
-	Incarnation       *Incarnation     `json:"incarnation,omitzero"` // absent at cluster version 1
+	Timeline          *Timeline        `json:"incarnation,omitzero"` // absent at cluster version 1
 	Federated         bool             `json:"federated,omitzero"`   // it accepts passports and providers from other countries
 	Policy            registry.Policy  `json:"policy"`
 	Limits            Limits           `json:"limits"`
@@ -198,10 +198,10 @@ type Registry struct {
 	Contact string `json:"contact,omitzero"`
 }
 
-// Incarnation is the current incarnation of a registry's change feed (DESIGN 8). A new one starts after a
+// Timeline is the current incarnation of a registry's change feed (DESIGN 8). A new one starts after a
 // restore, or after a recovery that may have lost entries.
-type Incarnation struct {
-	Number   uint64 `json:"number"`   // as in Cursor
+type Timeline struct {
+	Epoch    uint64 `json:"number"`   // as in Cursor
 	Name     string `json:"name"`     // random, 32 hexadecimal digits
 	Position uint64 `json:"position"` // its first position; earlier entries are shared with the previous incarnation
 }

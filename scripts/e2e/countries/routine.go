@@ -151,10 +151,10 @@ func (a *attack) epochAfter(c *country, earlier uint64) (epoch uint64) {
 		if err != nil {
 			return err
 		}
-		if who.Incarnation == nil || who.Incarnation.Number <= earlier {
-			return fmt.Errorf("it has %v", who.Incarnation)
+		if who.Timeline == nil || who.Timeline.Epoch <= earlier {
+			return fmt.Errorf("it has %v", who.Timeline)
 		}
-		epoch = who.Incarnation.Number
+		epoch = who.Timeline.Epoch
 		return nil
 	})
 	return epoch

@@ -114,7 +114,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 			t.Fatal(err)
 		}
 		who.Policy.Accreditation = append(who.Policy.Accreditation, jws.Multikey(next))
-		who.Incarnation.Number = 2
+		who.Timeline.Epoch = 2
 		who.LogOrigin = ""
 		successor := entry + " --retry 0 --successor ./next.pem --registry " + unsigned.URL + " --endpoint " + unsigned.URL
 
@@ -130,7 +130,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		// Nor is an entry for a log in which the successor has signed a policy.
 		p.runLine("policy next --key ./next.pem --out ./3.jwt")
 		p.runLine("policy submit --config ./alone.yaml ./3.jwt")
-		who.Incarnation.Number = 0 // that of the real node's log
+		who.Timeline.Epoch = 0 // that of the real node's log
 		who.FormerCheckpoints = who.FormerCheckpoints[:1]
 		description = string(rogue.Must(wire.Encode(who)))
 		p.resultOf(entry+" --successor ./next.pem --registry %s", unsigned.URL).expect(program.ExitOK,

@@ -68,8 +68,8 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 // timelineAhead looks for files with entries that the survivor lacks. As in Raft, a higher term counts even with a lower index.
 // It passes over the timelines that the survivor's own has replaced or outlived.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
-	own := restore.PresentTimeline(survivor.Incarnations)
-	lineage := restore.Lineage(survivor.Incarnations)
+	own := restore.PresentTimeline(survivor.Timelines)
+	lineage := restore.Lineage(survivor.Timelines)
 
 	for _, t := range slices.Backward(timelines) {
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)

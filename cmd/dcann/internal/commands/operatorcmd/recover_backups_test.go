@@ -17,8 +17,8 @@ import (
 // The survivor is at index 50 of term 7, and was restored once.
 func TestRecoveryIsComparedWithBackups(t *testing.T) {
 	survivor := node.Survivor{Country: "xa", Index: 50, Term: 7,
-		Incarnations: state.Incarnations{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}
-	lineage := restore.Lineage(survivor.Incarnations)
+		Timelines: state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}
+	lineage := restore.Lineage(survivor.Timelines)
 	names := strings.NewReplacer("PARENT", lineage[0], "OWN", lineage[1], "OTHER", "0123456789ab",
 		"EARLIER", "20260101T000000Z", "LATER", "20260103T000000Z")
 

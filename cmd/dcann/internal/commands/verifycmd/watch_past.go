@@ -40,7 +40,7 @@ func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show f
 	if err != nil {
 		return wire.Cursor{}, err
 	}
-	if about.LogOrigin == "" || about.Incarnation == nil || about.RestorePending != nil && *about.RestorePending {
+	if about.LogOrigin == "" || about.Timeline == nil || about.RestorePending != nil && *about.RestorePending {
 		return wire.Cursor{}, nil
 	}
 	spans, end, err := locate(ctx, reg, ids)
@@ -49,12 +49,12 @@ func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show f
 	}
 
 	for _, part := range joinSpans(spans, end) {
-		after := wire.Cursor{Incarnation: about.Incarnation.Number, Next: part.first}
+		after := wire.Cursor{Epoch: about.Timeline.Epoch, Next: part.first}
 		if err := reg.Events(ctx, client.Follow{After: after, Before: part.last + 1}, show); err != nil {
 			return wire.Cursor{}, err
 		}
 	}
-	return wire.Cursor{Incarnation: about.Incarnation.Number, Next: end}, nil
+	return wire.Cursor{Epoch: about.Timeline.Epoch, Next: end}, nil
 }
 
 // locate returns the size of the published log, and spans that cover all entries of the records in it.

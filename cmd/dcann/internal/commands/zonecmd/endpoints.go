@@ -202,8 +202,8 @@ func epochOf(who wire.Registry) uint64 {
 		_, epoch := proof.SplitOrigin(who.LogOrigin)
 		return epoch
 	}
-	if who.Incarnation != nil && who.Incarnation.Position > 0 {
-		return who.Incarnation.Number
+	if who.Timeline != nil && who.Timeline.Position > 0 {
+		return who.Timeline.Epoch
 	}
 	return 0
 }

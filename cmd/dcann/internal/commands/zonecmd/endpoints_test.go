@@ -17,17 +17,17 @@ import (
 // The epoch is 0 until a registry is restored from a backup. Then it is the number of the new incarnation.
 func TestEpochOfARegistry(t *testing.T) {
 	// Only a restored incarnation begins at a position above 0. A published log has the epoch as the third part of its origin.
-	founded := &wire.Incarnation{Number: 5}
-	restored := &wire.Incarnation{Number: 7, Position: 3}
+	founded := &wire.Timeline{Epoch: 5}
+	restored := &wire.Timeline{Epoch: 7, Position: 3}
 	for name, c := range map[string]struct {
 		who  wire.Registry
 		want uint64
 	}{
 		"cluster version 1":           {wire.Registry{}, 0},
-		"founded, nothing published":  {wire.Registry{Incarnation: founded}, 0},
-		"founded":                     {wire.Registry{Incarnation: founded, LogOrigin: "h/xa"}, 0},
-		"restored, nothing published": {wire.Registry{Incarnation: restored}, 7},
-		"restored":                    {wire.Registry{Incarnation: restored, LogOrigin: "h/xa/7"}, 7},
+		"founded, nothing published":  {wire.Registry{Timeline: founded}, 0},
+		"founded":                     {wire.Registry{Timeline: founded, LogOrigin: "h/xa"}, 0},
+		"restored, nothing published": {wire.Registry{Timeline: restored}, 7},
+		"restored":                    {wire.Registry{Timeline: restored, LogOrigin: "h/xa/7"}, 7},
 	} {
 		if got := epochOf(c.who); got != c.want {
 			t.Errorf("%s: got %d: expected %d", name, got, c.want)

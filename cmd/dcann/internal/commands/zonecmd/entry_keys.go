@@ -91,13 +91,13 @@ func addSuccessorKeys(ctx context.Context, s *program.Session, entry *board.Entr
 	if err != nil {
 		return 0, err
 	}
-	if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
+	if who.Timeline == nil || len(who.FormerCheckpoints) == 0 {
 		return 0, program.Usagef("--successor is only for a registry that was restored from a backup, " +
 			"but the registry at --registry reports no log from before a restore")
 	}
 
 	entry.Code = who.Country
-	epoch = who.Incarnation.Number
+	epoch = who.Timeline.Epoch
 	root := policyRoot{country: entry.Code, own: append(own, key)}
 	if !slices.Contains(who.Policy.Accreditation, key) || !hasTakenOver(ctx, s, root, voter, who, answers) {
 		entry.Accreditation = []jws.Multikey{key}
@@ -121,6 +121,6 @@ func hasTakenOver(ctx context.Context, s *program.Session, root policyRoot, vote
 		return true
 	}
 
-	chain, err := longestPolicyChain(ctx, s, root, who.Incarnation.Number, answers)
+	chain, err := longestPolicyChain(ctx, s, root, who.Timeline.Epoch, answers)
 	return len(chain) > 0 || err != nil // the error is a conflict between such policies, which addPolicyKeys reports
 }

@@ -12,13 +12,13 @@ import (
 
 // An incarnation identifies one history of the journal. Two restores of one backup put different entries at the
 // same positions, so each restore begins a new incarnation. A restart or a new leader does not.
-func TestRestoreBeginsNewIncarnation(t *testing.T) {
+func TestRestoreBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 5)
 		f.mustSeal() // so that no seal comes between the backup and the look at the journal
 		data := f.backup()
-		original := f.waitSettled().st.Incarnations()
+		original := f.waitSettled().st.Timelines()
 		position := f.waitSettled().st.NextPosition()
 		if len(original) != 1 {
 			t.Fatalf("a new registry has the incarnations %+v, want one", original)
@@ -39,13 +39,13 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 			}
 
 			restoredFleet.createPassports("n1", 1)
-			restored := restoredFleet.waitSettled().st.Incarnations()
+			restored := restoredFleet.waitSettled().st.Timelines()
 			last := restored.Present()
 			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.Began {
 				t.Fatalf("after a restore at position %d: got the incarnations %+v, want %+v and a new one at that position",
 					position, restored, original)
 			}
-			if slices.ContainsFunc(seen, func(i state.Incarnation) bool { return i.Number == last.Number || i.Name == last.Name }) {
+			if slices.ContainsFunc(seen, func(i state.Timeline) bool { return i.Epoch == last.Epoch || i.Name == last.Name }) {
 				t.Errorf("got the incarnation %+v, want a number and name that are not in %+v", last, seen)
 			}
 
@@ -60,7 +60,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 			restoredFleet.server(name).halt() // it leads again after a restart, and its log still says that it was restored
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
-			if again := restoredFleet.waitSettled().st.Incarnations(); !slices.Equal(again, restored) {
+			if again := restoredFleet.waitSettled().st.Timelines(); !slices.Equal(again, restored) {
 				t.Errorf("after restarts there are the incarnations %+v, want %+v", again, restored)
 			}
 		}
@@ -69,7 +69,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 
 // n1 is recovered, and its log ends with an entry that the lost majority had overruled. Readers were told the
 // majority's entry at that position. So the recovery begins an incarnation.
-func TestRecoveryBeginsNewIncarnation(t *testing.T) {
+func TestRecoveryBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		f := startClusterOn(t, 3, network, inMemory, nil)
@@ -81,7 +81,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		// Up to the position shared, all journals agree. Then n1 is cut off, and appends an entry of its own.
 		f.waitSettled()
 		shared := deposed.st.NextPosition()
-		before := deposed.st.Incarnations()
+		before := deposed.st.Timelines()
 		network.isolate("n1")
 		end := deposed.raft.LastIndex()
 		_, op := newPassport()
@@ -111,12 +111,12 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		n1.halt()
 		n1.start()
 		recoveredState := f.leader().st
-		all := recoveredState.Incarnations()
+		all := recoveredState.Timelines()
 		if len(all) != len(before)+1 {
 			t.Fatalf("got %+v, want one more than %+v", all, before)
 		}
 
-		position, _, known := all.Shared(before.Present().Number)
+		position, _, known := all.Shared(before.Present().Epoch)
 		if !known || position > shared || position == 0 {
 			t.Errorf("histories part at position %d, want %d, or before if less was durable", position, shared)
 		}

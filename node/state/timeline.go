@@ -13,26 +13,26 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Incarnation is a restore epoch of the journal, the registry's change feed (DESIGN 8). A restore from a backup begins
+// Timeline is a restore epoch of the journal, the registry's change feed (DESIGN 8). A restore from a backup begins
 // a new incarnation, and so does a quorum recovery that may have lost entries. From Position on, the journal may then
 // differ from what readers saw before, and the new number lets them detect that.
 //
 // The first incarnation begins when the level (the cluster version) is raised to 2. At level 1 there is none.
-type Incarnation struct {
-	Number   uint64   // rises with each incarnation
+type Timeline struct {
+	Epoch    uint64   // rises with each incarnation
 	Name     [16]byte // random
 	Position uint64   // the previous incarnation has the same journal entries before this position
 	Index    uint64   // the previous incarnation has the same Raft entries up to this index
 	Began    uint64   // Raft index of the entry that began this incarnation
 }
 
-// Incarnations lists all incarnations of a journal, oldest first. It must not be modified.
-type Incarnations []Incarnation
+// Timelines lists all incarnations of a journal, oldest first. It must not be modified.
+type Timelines []Timeline
 
-// Present returns the newest incarnation. At level 1 this is the zero Incarnation, whose number is 0.
-func (l Incarnations) Present() Incarnation {
+// Present returns the newest incarnation. At level 1 this is the zero Timeline, whose number is 0.
+func (l Timelines) Present() Timeline {
 	if len(l) == 0 {
-		return Incarnation{}
+		return Timeline{}
 	}
 	return l[len(l)-1]
 }
@@ -40,7 +40,7 @@ func (l Incarnations) Present() Incarnation {
 // Shared returns the prefix that the incarnation with this number shares with the present one: the journal entries
 // before position, and the Raft entries up to index. For the present incarnation, both are math.MaxUint64. Number 0
 // also means the present one. known is false if the journal has no incarnation with this number.
-func (l Incarnations) Shared(number uint64) (position, index uint64, known bool) {
+func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
 	if number == 0 {
@@ -48,7 +48,7 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 	}
 
 	for _, i := range slices.Backward(l) {
-		if i.Number == number {
+		if i.Epoch == number {
 			return position, index, true
 		}
 		position = min(position, i.Position)
@@ -57,27 +57,27 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 	return 0, 0, false
 }
 
-// Incarnations returns the journal's incarnations as of the last commit.
-func (s *Store) Incarnations() Incarnations { return s.visible.Load().incarnations }
+// Timelines returns the journal's incarnations as of the last commit.
+func (s *Store) Timelines() Timelines { return s.visible.Load().timelines }
 
 // Registry returns the identity of the registry, which is the name of its first incarnation. It is the same on all
 // nodes and in all backups, and never changes. ok is false at level 1.
 func (s *Store) Registry() (name [16]byte, ok bool) {
-	l := s.Incarnations()
+	l := s.Timelines()
 	if len(l) == 0 {
 		return name, false
 	}
 	return l[0].Name, true
 }
 
-// IncarnationProposal returns a proposal to begin a new incarnation, which shares the journal entries before position
+// TimelineProposal returns a proposal to begin a new incarnation, which shares the journal entries before position
 // and the Raft entries up to index with the present one. It needs level 2.
-func IncarnationProposal(position, index uint64) Proposal {
-	return Proposal{Command{Type: IncarnationCommand, Bytes: append(be64(position), be64(index)...)}}
+func TimelineProposal(position, index uint64) Proposal {
+	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(position), be64(index)...)}}
 }
 
-// applyIncarnation applies the command of an IncarnationProposal.
-func (a *applier) applyIncarnation(c *Command) (Result, error) {
+// applyTimeline applies the command of an TimelineProposal.
+func (a *applier) applyTimeline(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
 			len(c.Bytes)))
@@ -93,44 +93,44 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 				"expected at most position %d and an index before %d",
 			position, index, next, applied)
 	}
-	return a.beginIncarnation(position, index)
+	return a.beginTimeline(position, index)
 }
 
-// beginIncarnation adds an incarnation. Its number is at least the current time in milliseconds, rather than a simple
+// beginTimeline adds an incarnation. Its number is at least the current time in milliseconds, rather than a simple
 // count. So two registries that were restored from the same backup get different numbers, as does a registry that was
 // founded again.
-func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
+func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	salt := a.salt(0) // random bytes that are the same on all nodes
-	i := Incarnation{
-		Number: max(a.pending.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
+	i := Timeline{
+		Epoch: max(a.pending.timelines.Present().Epoch+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
 
 	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. The number
 	// is part of the name under which the Merkle log is signed, so two restores of that backup would sign different
 	// logs under one name. A random offset prevents that.
-	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
-		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
+	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.timelines) > 0 && i.Epoch > uint64(a.batch.Time) {
+		i.Epoch += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
 
 	a.pending.endPublication() // the last signed root of the log belongs to the old incarnation
-	a.pending.incarnations = append(slices.Clip(a.pending.incarnations), i)
-	return Result{Seq: i.Number}, a.w.setRow(incarnationKey(i.Number), &incarnationRow{
+	a.pending.timelines = append(slices.Clip(a.pending.timelines), i)
+	return Result{Seq: i.Epoch}, a.w.setRow(timelineKey(i.Epoch), &timelineRow{
 		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})
 }
 
-// loadIncarnations reads all incarnations. There are few: the first, and one for each restore or recovery.
-func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
-	prefix := keyIncarnation
+// loadTimelines reads all incarnations. There are few: the first, and one for each restore or recovery.
+func loadTimelines(db *pebble.DB) (l Timelines, err error) {
+	prefix := keyTimeline
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
 
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
-		var row incarnationRow
+		var row timelineRow
 		err = decodeRow(it.Value(), &row)
-		l = append(l, Incarnation{Number: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
+		l = append(l, Timeline{Epoch: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
 			Name: row.Name, Position: row.Position, Index: row.Index, Began: row.Began})
 	}
 	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {

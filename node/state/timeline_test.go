@@ -21,40 +21,40 @@ func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 	fs := vfs.NewMem()
 	fx := fixtureAtVersion1(t, openMem(t, fs), testkit.Key())
 	fx.createPassport()
-	if _, ok := fx.store.Registry(); ok || len(fx.store.Incarnations()) != 0 {
-		t.Fatalf("at level 1 there is an incarnation: %+v", fx.store.Incarnations())
+	if _, ok := fx.store.Registry(); ok || len(fx.store.Timelines()) != 0 {
+		t.Fatalf("at level 1 there is an incarnation: %+v", fx.store.Timelines())
 	}
 
 	p := newPerson(t)
-	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.Incarnation != 0 {
-		t.Errorf("a write at level 1 has incarnation %d, want 0", r.Incarnation)
+	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.Epoch != 0 {
+		t.Errorf("a write at level 1 has incarnation %d, want 0", r.Epoch)
 	}
 
 	fx.raiseToMaxClusterVersion()
 	name, ok := fx.store.Registry()
-	first := fx.store.Incarnations().Present()
+	first := fx.store.Timelines().Present()
 	if !ok || name == [16]byte{} {
 		t.Errorf("Registry() = %x, %t, want a name", name, ok)
 	}
-	if first.Number < uint64(fx.now) {
-		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Number, fx.now)
+	if first.Epoch < uint64(fx.now) {
+		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Epoch, fx.now)
 	}
 
 	// Position is 2, because the journal had the two passports when the level rose.
-	wantFirst := Incarnation{Number: first.Number, Name: name, Position: 2, Index: fx.index, Began: fx.index}
+	wantFirst := Timeline{Epoch: first.Epoch, Name: name, Position: 2, Index: fx.index, Began: fx.index}
 	if first != wantFirst {
 		t.Errorf("first incarnation: got %+v, want %+v", first, wantFirst)
 	}
 
 	// A restore to position 1 and Raft index 2 begins a second incarnation. Its number is higher, although the clock
 	// stands still.
-	r := fx.mustSucceed(fx.submit(IncarnationProposal(1, 2), nil, nil))
-	second := fx.store.Incarnations().Present()
+	r := fx.mustSucceed(fx.submit(TimelineProposal(1, 2), nil, nil))
+	second := fx.store.Timelines().Present()
 	switch {
-	case r.Seq != second.Number:
-		t.Errorf("second incarnation: Seq = %v, want %v", r.Seq, second.Number)
-	case second.Number <= first.Number:
-		t.Errorf("second incarnation: Number = %v, want more than %v", second.Number, first.Number)
+	case r.Seq != second.Epoch:
+		t.Errorf("second incarnation: Seq = %v, want %v", r.Seq, second.Epoch)
+	case second.Epoch <= first.Epoch:
+		t.Errorf("second incarnation: Number = %v, want more than %v", second.Epoch, first.Epoch)
 	case second.Name == first.Name:
 		t.Errorf("second incarnation: Name = %v, want anything but %v", second.Name, first.Name)
 	case second.Position != 1:
@@ -71,23 +71,23 @@ func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 
 	p = newPerson(t)
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
-	if r := fx.mustApply(p, op); r.Incarnation != second.Number {
-		t.Errorf("a write has incarnation %d, want %d", r.Incarnation, second.Number)
+	if r := fx.mustApply(p, op); r.Epoch != second.Epoch {
+		t.Errorf("a write has incarnation %d, want %d", r.Epoch, second.Epoch)
 	}
-	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.Incarnation != second.Number {
-		t.Errorf("known write: got %+v, %v, want incarnation %d", known, err, second.Number)
+	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.Epoch != second.Epoch {
+		t.Errorf("known write: got %+v, %v, want incarnation %d", known, err, second.Epoch)
 	}
 
 	// Incarnations survive a restart, and another node derives the same ones from the log.
 	fx.checkIntegrity()
 	want := dump(t, fx.store)
-	all := fx.store.Incarnations()
+	all := fx.store.Timelines()
 	must(t, fx.store.Close())
 	fx.store = openMem(t, fs)
 	defer fx.store.Close()
 
 	wantSameDump(t, "opened again", dump(t, fx.store), want)
-	if got := fx.store.Incarnations(); len(got) != 2 || got[0] != all[0] || got[1] != all[1] {
+	if got := fx.store.Timelines(); len(got) != 2 || got[0] != all[0] || got[1] != all[1] {
 		t.Errorf("opened again: got %+v, want %+v", got, all)
 	}
 
@@ -99,22 +99,22 @@ func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 }
 
 // An incarnation cannot claim to share more of the journal or of the Raft log than exists.
-func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
+func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	next := fx.store.NextPosition()
-	before := len(fx.store.Incarnations())
+	before := len(fx.store.Timelines())
 
 	for what, c := range map[string]Command{
-		"a future position": IncarnationProposal(next+1, 0).Command(),
-		"a future index":    IncarnationProposal(next, fx.index+10).Command(),
+		"a future position": TimelineProposal(next+1, 0).Command(),
+		"a future index":    TimelineProposal(next, fx.index+10).Command(),
 	} {
 		if r := fx.propose(c)[0]; !errors.Is(r.Err, registry.Invalid) {
 			t.Errorf("%s: got %v, want it to be invalid", what, r.Err)
 		}
 	}
 
-	if got := len(fx.store.Incarnations()); got != before {
+	if got := len(fx.store.Timelines()); got != before {
 		t.Errorf("%d incarnations, want %d", got, before)
 	}
 }
@@ -124,7 +124,7 @@ func TestIncarnationNeedsVersion2(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()
-	b := Batch{Time: fx.now, Commands: []Command{IncarnationProposal(0, 0).Command()}}
+	b := Batch{Time: fx.now, Commands: []Command{TimelineProposal(0, 0).Command()}}
 	data, err := b.Encode()
 	must(t, err)
 
@@ -138,11 +138,11 @@ func TestIncarnationNeedsVersion2(t *testing.T) {
 func TestSharedHistory(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
-	l := Incarnations{
-		{Number: 10, Position: 2, Index: 9},
-		{Number: 20, Position: 7, Index: 30},
-		{Number: 30, Position: 3, Index: 12},
-		{Number: 40, Position: 5, Index: 20},
+	l := Timelines{
+		{Epoch: 10, Position: 2, Index: 9},
+		{Epoch: 20, Position: 7, Index: 30},
+		{Epoch: 30, Position: 3, Index: 12},
+		{Epoch: 40, Position: 5, Index: 20},
 	}
 
 	// The keys are numbers of incarnations. 11 and 50 never existed.
@@ -165,7 +165,7 @@ func TestSharedHistory(t *testing.T) {
 		}
 	}
 
-	if position, _, known := Incarnations(nil).Shared(0); position != all || !known {
+	if position, _, known := Timelines(nil).Shared(0); position != all || !known {
 		t.Errorf("without incarnations: Shared(0) = %d, %t, want everything and true", position, known)
 	}
 }
