@@ -193,7 +193,7 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	}
 
 	n := len(l.Moves) - 1
-	if from := l.Donor(n); a.From != from {
+	if from := l.Source(n); a.From != from {
 		return Lineage{}, invalid("the arrival statement says that the passport comes from %s: expected %s, "+
 			"the country that released it", a.From, from)
 	}
@@ -218,8 +218,8 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	return next, nil
 }
 
-// Donor returns the country that the passport leaves with Moves[n].
-func (l *Lineage) Donor(n int) Country {
+// Source returns the country that the passport leaves with Moves[n].
+func (l *Lineage) Source(n int) Country {
 	if n == 0 {
 		return l.ID.Country()
 	}
@@ -240,14 +240,14 @@ func (l *Lineage) Steps() iter.Seq[Step] {
 		moves := l.closedMoves()
 		n := 0 // the number of moves so far
 		for seq := uint64(0); seq <= l.Seq; seq++ {
-			if !yield(Step{l.Donor(n), 0, seq, n}) {
+			if !yield(Step{l.Source(n), 0, seq, n}) {
 				return
 			}
 			if n == len(moves) || moves[n].Seq != seq {
 				continue
 			}
 
-			if !yield(Step{l.Donor(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 {
+			if !yield(Step{l.Source(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 {
 				return
 			}
 			if !yield(Step{moves[n].To, EntryArrived, seq, n}) {

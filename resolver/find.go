@@ -132,9 +132,9 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 		return nil, err
 	}
 
-	var donors []*answer
+	var sources []*answer
 	var exMember registry.Country // a country on the route that has left the federation
-	for country := known; len(donors) <= registry.MaxMoves; {
+	for country := known; len(sources) <= registry.MaxMoves; {
 		a, err := r.answers.get(ctx, country, id, q, ttl)
 		switch {
 		// This country is no longer available to say where the passport went, so query all the others.
@@ -144,25 +144,25 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 				return nil, err
 			}
 		// A source registry's unproved pointer leads to an unknown country.
-		case donors != nil && errors.Is(err, Untrusted) && donors[len(donors)-1].purged():
-			return nil, r.deadEndError(donors)
+		case sources != nil && errors.Is(err, Untrusted) && sources[len(sources)-1].purged():
+			return nil, r.deadEndError(sources)
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			earlierStay := donors != nil && a.history().ShowsEarlierStay(donors[len(donors)-1].history())
-			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
-				return nil, r.cycleError(append(donors, a))
+			earlierStay := sources != nil && a.history().ShowsEarlierStay(sources[len(sources)-1].history())
+			if earlierStay || slices.ContainsFunc(sources, func(d *answer) bool { return d.country == a.To }) {
+				return nil, r.cycleError(append(sources, a))
 			}
-			donors = append(donors, a)
+			sources = append(sources, a)
 			country = a.To
-		case donors == nil && exMember == "": // the usual case: no move since the last look-up
+		case sources == nil && exMember == "": // the usual case: no move since the last look-up
 			return a, nil
-		case a.Status == "" && donors != nil: // the destination proves that it does not have the passport
-			return nil, r.inTransitError(donors, donors[len(donors)-1])
+		case a.Status == "" && sources != nil: // the destination proves that it does not have the passport
+			return nil, r.inTransitError(sources, sources[len(sources)-1])
 		case a.Head == "": // erased: no history proves that the passport moved here, so do not store the country
 			return a, nil
 		default:
-			if err := r.checkMoves(ctx, a, donors, q); err != nil {
+			if err := r.checkMoves(ctx, a, sources, q); err != nil {
 				return nil, err
 			}
 			return a, r.saveHome(id, country)
@@ -200,30 +200,30 @@ func (a *answer) purged() bool { return a.Head == "" }
 // deadEndError returns the error for a source registry that has purged the passport and points to a country that does
 // not have it. A registry purges only after the passport has arrived, so the pointer is false. deadEndError evicts the
 // purged answers, so that the next attempt queries other nodes.
-func (r *Resolver) deadEndError(donors []*answer) error {
-	for _, d := range donors {
+func (r *Resolver) deadEndError(sources []*answer) error {
+	for _, d := range sources {
 		if d.purged() {
 			r.answers.distrust(d.country, d.ID)
 		}
 	}
 	return mismatch{errorf(Unverifiable, "%s has moved, but was not found in the country that its old registry points to",
-		donors[0].ID)}
+		sources[0].ID)}
 }
 
 // cycleError returns the error for source registries that point to each other. The passport is then in transit from the
 // registry with the longest history.
-func (r *Resolver) cycleError(donors []*answer) error {
-	if i := slices.IndexFunc(donors, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // the passport may since have moved back to that country
-		return timeoutError(donors[i].country)
+func (r *Resolver) cycleError(sources []*answer) error {
+	if i := slices.IndexFunc(sources, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // the passport may since have moved back to that country
+		return timeoutError(sources[i].country)
 	}
-	return r.inTransitError(donors, slices.MaxFunc(donors, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
+	return r.inTransitError(sources, slices.MaxFunc(sources, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
 }
 
 // inTransitError returns the error for a passport that has not arrived anywhere. last is the answer of the registry
 // that it left most recently.
-func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
+func (r *Resolver) inTransitError(sources []*answer, last *answer) error {
 	if last.purged() {
-		return r.deadEndError(donors)
+		return r.deadEndError(sources)
 	}
 	return mismatch{&Error{Kind: Moved, Result: &last.Result,
 		Detail: fmt.Sprintf("%s has left country %s for %s, and has not arrived: its holder has yet to bring it there",
@@ -237,12 +237,12 @@ func closingTimes(history *registry.Replay) map[registry.Country]registry.Millis
 	}
 
 	times := map[registry.Country]registry.Millis{}
-	donor := history.Lineage().ID.Country()
+	source := history.Lineage().ID.Country()
 	for _, move := range history.Lineage().Moves {
 		if move.Closed != 0 {
-			times[donor] = move.Closed
+			times[source] = move.Closed
 		}
-		donor = move.To
+		source = move.To
 	}
 	return times
 }
@@ -292,8 +292,8 @@ func (a *answer) history() rollback.History {
 }
 
 // continues checks that a's history extends the history that each source registry had when the passport left it.
-func (a *answer) continues(donors []*answer) error {
-	for _, d := range donors {
+func (a *answer) continues(sources []*answer) error {
+	for _, d := range sources {
 		switch a.history().Fit(d.history()) {
 		case rollback.OtherStage:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+

@@ -15,21 +15,21 @@ import (
 
 // checkMoves checks that a's history continues the source registries' histories. If a restore has lost stays abroad, it
 // checks that the holder has signed the record again.
-func (r *Resolver) checkMoves(ctx context.Context, a *answer, donors []*answer, q Query) error {
+func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer, q Query) error {
 	var histories []rollback.History
-	for _, d := range donors {
+	for _, d := range sources {
 		histories = append(histories, d.history())
 	}
 
 	lost := a.history().LostStays(histories)
-	since, err := r.markAbroad(a, donors[:lost])
+	since, err := r.markAbroad(a, sources[:lost])
 	if err != nil {
 		return err
 	}
 	if since == nil {
-		return a.continues(donors)
+		return a.continues(sources)
 	}
-	if err := a.continues(donors[lost:]); err != nil {
+	if err := a.continues(sources[lost:]); err != nil {
 		return err
 	}
 
@@ -44,9 +44,9 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, donors []*answer, 
 
 // markAbroad returns the last mark that was stored for one of the source registries, encoded as a Query.Since for a's
 // country. It returns nil if there is no such mark.
-func (r *Resolver) markAbroad(a *answer, donors []*answer) (since []byte, _ error) {
+func (r *Resolver) markAbroad(a *answer, sources []*answer) (since []byte, _ error) {
 	k := merkle.RecordKey(string(a.ID))
-	for _, d := range slices.Backward(donors) {
+	for _, d := range slices.Backward(sources) {
 		marks, err := r.store.forCountry(d.country, nil).marks(k, rollback.Count{})
 		if err != nil {
 			return nil, err

@@ -29,10 +29,10 @@ import (
 // nginxOfTheManual returns the manual's configuration with the test's addresses, and a client's side of its TLS.
 func nginxOfTheManual(t *testing.T, address, gate string) (string, *tls.Config) {
 	// Borrow the certificate of a test server.
-	donor := httptest.NewTLSServer(nil)
-	defer donor.Close()
+	source := httptest.NewTLSServer(nil)
+	defer source.Close()
 	dir := t.TempDir()
-	cert := donor.TLS.Certificates[0]
+	cert := source.TLS.Certificates[0]
 
 	for name, block := range map[string]*pem.Block{
 		"cert.pem": {Type: "CERTIFICATE", Bytes: cert.Certificate[0]},
@@ -48,7 +48,7 @@ func nginxOfTheManual(t *testing.T, address, gate string) (string, *tls.Config) 
 		}
 	}
 	return strings.NewReplacer("listen 443", "listen "+address, "127.0.0.1:7430", gate, "127.0.0.1:7440", gate,
-		"/etc/dcann/tls", dir).Replace(text), donor.Client().Transport.(*http.Transport).TLSClientConfig
+		"/etc/dcann/tls", dir).Replace(text), source.Client().Transport.(*http.Transport).TLSClientConfig
 }
 
 // A quota error in the middle of an upload must reach the client through nginx, and not turn into a 502.

@@ -40,7 +40,7 @@ const (
 
 	// The JWK Set with the parameter accredited, for each role.
 	asProviderKeys
-	asRecipientKeys
+	asDestinationKeys
 	asAttestorKeys
 )
 

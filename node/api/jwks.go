@@ -47,7 +47,7 @@ func (s *resolveHandlers) jwks(c echo.Context) error {
 
 var accreditedSets = map[registry.Role]representation{
 	registry.RoleProvider:  asProviderKeys,
-	registry.RoleRecipient: asRecipientKeys,
+	registry.RoleRecipient: asDestinationKeys,
 	registry.RoleAttestor:  asAttestorKeys,
 }
 

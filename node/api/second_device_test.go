@@ -47,22 +47,22 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 		}
 
 		for _, step := range []struct {
-			name                           string
-			holder                         *party
-			donorRefusal, recipientRefusal registry.Kind
-			wantErr                        error
-			warning                        string
+			name                              string
+			holder                            *party
+			sourceRefusal, destinationRefusal registry.Kind
+			wantErr                           error
+			warning                           string
 		}{
-			{name: "the donor is busy", holder: holders[0], donorRefusal: registry.Unavailable, wantErr: registry.Unavailable},
+			{name: "the donor is busy", holder: holders[0], sourceRefusal: registry.Unavailable, wantErr: registry.Unavailable},
 			{
 				name:   "the recipient shows no strands",
-				holder: holders[0], recipientRefusal: registry.Unavailable, wantErr: nil,
+				holder: holders[0], destinationRefusal: registry.Unavailable, wantErr: nil,
 				warning: "it is not known whether",
 			},
 			{name: "both show them", holder: holders[0], wantErr: nil},
 			{
 				name:   "the donor is of an earlier release",
-				holder: holders[1], donorRefusal: registry.NotFound, wantErr: nil,
+				holder: holders[1], sourceRefusal: registry.NotFound, wantErr: nil,
 				warning: "only those known to this wallet are moved (0)",
 			},
 			{
@@ -83,7 +83,7 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 			}}
 
 			_, err := w.Move(t.Context(), wallet.Move{ID: step.holder.id, To: "xb", Key: step.holder.rotation[0], Wait: patience,
-				Overdue: patience, Donor: clientOf(b.home, step.donorRefusal), Recipient: clientOf(b.abroad, step.recipientRefusal)})
+				Overdue: patience, Source: clientOf(b.home, step.sourceRefusal), Destination: clientOf(b.abroad, step.destinationRefusal)})
 			if !errors.Is(err, step.wantErr) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {
 				t.Errorf("%s: %v, with the warnings %q, want %v and %q", step.name, err, warnings, step.wantErr, step.warning)
 			}

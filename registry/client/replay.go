@@ -122,7 +122,7 @@ func policyOfStay(p registry.Policy, country registry.Country, entries []wire.Hi
 }
 
 // arrive appends the move that has followed a transfer.
-func arrive(history *registry.Replay, transfer wire.HistoryEntry, recipient registry.Policy) error {
+func arrive(history *registry.Replay, transfer wire.HistoryEntry, destination registry.Policy) error {
 	a, err := registry.ParseArrival([]byte(transfer.Arrival))
 	if err != nil {
 		return err
@@ -130,6 +130,6 @@ func arrive(history *registry.Replay, transfer wire.HistoryEntry, recipient regi
 	if err := history.Close(transfer.Closed.Millis()); err != nil {
 		return err
 	}
-	history.SetPolicy(&recipient)
+	history.SetPolicy(&destination)
 	return history.Arrive(a, transfer.Arrived.Millis())
 }

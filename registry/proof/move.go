@@ -53,12 +53,12 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	if err != nil {
 		return closed{}, err
 	}
-	donor := newVerifier(signed, c.Seal, trust, nil)
-	if err := donor.policy(&c.Policy); err != nil {
+	source := newVerifier(signed, c.Seal, trust, nil)
+	if err := source.policy(&c.Policy); err != nil {
 		return closed{}, err
 	}
 	opening, err := merkle.CheckSubject(c.Map, merkle.Hash(c.Seal.Root), merkle.RecordKey(string(id)))
-	return closed{country, c.Seal.Epoch, c.Seal.Root, donor.policies, opening}, err
+	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 
 // stay returns the policies of the country in which the record is after the entries of s.

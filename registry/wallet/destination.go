@@ -20,12 +20,12 @@ import (
 // does. The error's kind is Conflict if the recipient cannot. A move that the donor has lost in a restore may be repeated.
 //
 // The recipient's proof is verified if the wallet trusts its log. Otherwise the node's word serves.
-func (w *Wallet) CheckDestination(ctx context.Context, donor, recipient *client.Client, id registry.ID) error {
-	here, _, err := donor.Bundle(ctx, id, proof.Query{}, true)
+func (w *Wallet) CheckDestination(ctx context.Context, source, destination *client.Client, id registry.ID) error {
+	here, _, err := source.Bundle(ctx, id, proof.Query{}, true)
 	if err != nil {
 		return err
 	}
-	to, logged, err := w.fetchOpening(ctx, recipient, id)
+	to, logged, err := w.fetchOpening(ctx, destination, id)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, donor, recipient *client.
 	}
 
 	if logged.Count > left.Count { // the passport may have arrived there by a move that the donor has lost
-		home, err := bundleAtHome(ctx, recipient, id)
+		home, err := bundleAtHome(ctx, destination, id)
 		if err != nil && !errors.Is(err, registry.Misdirected) {
 			return err
 		}
@@ -129,7 +129,7 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 // erasedAfterArrival reports whether a passport has reached the country to from a donor, and is erased now. No history is left to
 // compare. If that country was restored since the passport left it, the erased record may be the one of the earlier stay.
 // home may be nil.
-func erasedAfterArrival(home, donor *proof.Bundle, to registry.Country) bool {
+func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false
 	}
@@ -138,7 +138,7 @@ func erasedAfterArrival(home, donor *proof.Bundle, to registry.Country) bool {
 		return false
 	}
 
-	closing, left := lastClosingBy(donor, to)
+	closing, left := lastClosingBy(source, to)
 	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 

@@ -64,8 +64,8 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 
 // Arrival signs the statement that goes to the recipient with c.Pages. key is in the rotation of the
 // transfer.
-func (c Closing) Arrival(key jws.Signer, donor registry.Country, now time.Time) (string, error) {
-	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: donor, Seal: registry.DigestOf(c.Bundle.Seal.Root),
+func (c Closing) Arrival(key jws.Signer, source registry.Country, now time.Time) (string, error) {
+	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: source, Seal: registry.DigestOf(c.Bundle.Seal.Root),
 		Iat: now.Unix()}.Sign(key)
 	return m.Compact(), err
 }

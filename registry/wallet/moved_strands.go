@@ -14,13 +14,13 @@ import (
 // the holder. What does not travel with the arrival never reaches the recipient, so a failure that may pass ends the
 // attempt.
 func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
-	fetch := func(q proof.Query) (*proof.Bundle, []byte, error) { return m.Donor.Bundle(ctx, m.ID, q, true) }
+	fetch := func(q proof.Query) (*proof.Bundle, []byte, error) { return m.Source.Bundle(ctx, m.ID, q, true) }
 	bare, err := FetchClosing(nil, fetch)
 	if err != nil || len(bare.Bundle.Record.Entries) == 0 { // it was purged
 		return bare, err
 	}
 
-	record, err := m.Donor.Private(ctx, m.ID, donorOf(bare.Bundle.Record), m.Key)
+	record, err := m.Source.Private(ctx, m.ID, sourceOf(bare.Bundle.Record), m.Key)
 	switch {
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Quota), errors.Is(err, registry.Internal), ctx.Err() != nil:
 		return bare, errors.Join(err, ctx.Err())
@@ -44,8 +44,8 @@ func hasStrand(all []registry.Disclosure, d registry.Disclosure) bool {
 	return slices.ContainsFunc(all, func(other registry.Disclosure) bool { return other.Digest == d.Digest })
 }
 
-// donorOf returns the country in which a history ends, by what its holder has signed.
-func donorOf(h *proof.History) registry.Country {
+// sourceOf returns the country in which a history ends, by what its holder has signed.
+func sourceOf(h *proof.History) registry.Country {
 	country := h.ID.Country()
 	to := registry.Country("")
 	for _, e := range h.Entries {
@@ -68,7 +68,7 @@ func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 		return
 	}
 
-	there, err := m.Recipient.Private(ctx, m.ID, m.To, m.Key)
+	there, err := m.Destination.Private(ctx, m.ID, m.To, m.Key)
 	if err != nil {
 		m.say("WARNING: it is not known whether the private strands have arrived in the new country: %v", err)
 		return

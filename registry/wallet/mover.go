@@ -18,10 +18,10 @@ import (
 
 // Move describes the move of a passport to another country (DESIGN 14).
 type Move struct {
-	ID               registry.ID
-	To               registry.Country
-	Key              jws.Signer     // a rotation key
-	Donor, Recipient *client.Client // both read with wire.Linearizable
+	ID                  registry.ID
+	To                  registry.Country
+	Key                 jws.Signer     // a rotation key
+	Source, Destination *client.Client // both read with wire.Linearizable
 
 	// Transfer signs and sends the draft of the function Transfer. It is called unless that is done already.
 	Transfer func(context.Context) error
@@ -47,7 +47,7 @@ type mover struct {
 // Granted strands travel also if another device keeps them: the donor shows them to the holder of move.Key.
 func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
 	m := mover{Wallet: w, Move: move}
-	from, err := m.Donor.Registry(ctx)
+	from, err := m.Source.Registry(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -63,14 +63,14 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 		return none, err
 	}
 
-	there, err := m.Recipient.SubjectBundle(ctx, merkle.RecordKey(string(m.ID)), true)
+	there, err := m.Destination.SubjectBundle(ctx, merkle.RecordKey(string(m.ID)), true)
 	if err != nil {
 		return none, err
 	}
 	if err := m.keepArrival(ctx); err != nil {
 		w.say("WARNING: the passport has arrived in its new country, but no proof of that was saved: %v", err)
 	}
-	result, err := m.Donor.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
+	result, err := m.Source.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
 	if err != nil {
 		return none, fmt.Errorf("the passport has arrived in its new country, but country %s does not know that yet: %w",
 			from.Country, err)
@@ -83,7 +83,7 @@ func (m *mover) leave(ctx context.Context) error {
 	signed := false
 	waiting := false
 	for {
-		history, err := m.History(ctx, m.Donor, m.ID)
+		history, err := m.History(ctx, m.Source, m.ID)
 		if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Misdirected && e.Country == m.To {
 			m.say("2/4: the passport is closed in its old country")
 			return nil
@@ -97,14 +97,14 @@ func (m *mover) leave(ctx context.Context) error {
 
 		l := history.Lineage()
 		final := l.Updated.Add(history.Window())
-		left := final.Time().Sub(skew.Read(m.now(), m.Donor).Server)
+		left := final.Time().Sub(skew.Read(m.now(), m.Source).Server)
 		switch {
 		case !l.Leaving() && (signed || waiting):
 			return errtag.TransferUndone.Of(registry.Errorf(registry.Conflict,
 				"the passport's transfer to another country was undone"), m.ID)
 		case !l.Leaving():
 			signed = true
-			err = m.CheckDestination(ctx, m.Donor, m.Recipient, m.ID)
+			err = m.CheckDestination(ctx, m.Source, m.Destination, m.ID)
 			if err == nil {
 				err = m.Transfer(ctx)
 			}
@@ -143,7 +143,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 	}
 
 	if err := m.bring(ctx, closing, arrival); err != nil {
-		return arrival, m.explainRefusal(m.Recipient, err)
+		return arrival, m.explainRefusal(m.Destination, err)
 	}
 
 	m.checkStrands(ctx, closing)
@@ -153,7 +153,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 
 // bring submits the arrival. It also returns nil if an earlier run, or another device, has brought the passport.
 func (m *mover) bring(ctx context.Context, closing Closing, arrival string) error {
-	_, logged, err := m.fetchOpening(ctx, m.Recipient, m.ID)
+	_, logged, err := m.fetchOpening(ctx, m.Destination, m.ID)
 	if err != nil {
 		return err
 	}
@@ -167,13 +167,13 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
 		m.ID, m.To)
 	if logged == left {
-		_, refusal = m.Recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
+		_, refusal = m.Destination.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
 	}
 	if !errors.Is(refusal, registry.Conflict) && !errors.Is(refusal, registry.Gone) {
 		return refusal
 	}
 
-	home, err := bundleAtHome(ctx, m.Recipient, m.ID)
+	home, err := bundleAtHome(ctx, m.Destination, m.ID)
 	if errors.Is(err, registry.Misdirected) || err == nil && !hasMove(home, closing.Bundle, m.To) {
 		return refusal
 	}
@@ -186,7 +186,7 @@ func (m *mover) keepArrival(ctx context.Context) error {
 	if m.Dir == "" {
 		return nil
 	}
-	t, err := m.prove(ctx, m.Recipient, m.ID, m.Donor, m.Recipient)
+	t, err := m.prove(ctx, m.Destination, m.ID, m.Source, m.Destination)
 	if errors.Is(err, errtag.Emigrated) { // the move was repeated after the passport had moved on
 		return nil
 	}

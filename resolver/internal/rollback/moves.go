@@ -35,12 +35,12 @@ const (
 )
 
 // Fit compares a with the history that a source registry had when the passport left it.
-func (a History) Fit(donor History) Fit {
-	carried := a.Openings[donor.Country]    // the source registry's part of the history, as the new country has it
-	closed := donor.Openings[donor.Country] // the same part, as the source registry has it
+func (a History) Fit(source History) Fit {
+	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
+	closed := source.Openings[source.Country] // the same part, as the source registry has it
 
 	switch {
-	case carried == closed, a.continuesRepeated(donor), a.continuesReclosed(donor):
+	case carried == closed, a.continuesRepeated(source), a.continuesReclosed(source):
 		return Continues
 	case carried.Count != closed.Count && carried.Count > 0:
 		return OtherStage
@@ -51,12 +51,12 @@ func (a History) Fit(donor History) Fit {
 // continuesRepeated reports whether the source registry lost the move that a continues in a restore, and then closed
 // the passport again in a later log. The source's history may then have any length. The history that a continues is
 // still valid, because the source's earlier log signed it.
-func (a History) continuesRepeated(donor History) bool {
-	closedAgainIn, known := donor.ClosedIn[donor.Country]
+func (a History) continuesRepeated(source History) bool {
+	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the answer was cached by an earlier release
-		closedAgainIn = donor.Epoch
+		closedAgainIn = source.Epoch
 	}
-	return a.Openings[donor.Country].Count > 0 && a.ClosedIn[donor.Country] < closedAgainIn && !donor.knowsLaterStay(a)
+	return a.Openings[source.Country].Count > 0 && a.ClosedIn[source.Country] < closedAgainIn && !source.knowsLaterStay(a)
 }
 
 // continuesReclosed reports whether a restored source registry has closed, for a second time, a transfer that a
@@ -65,16 +65,16 @@ func (a History) continuesRepeated(donor History) bool {
 //
 // An operation's ID commits to all earlier operations. So a contains everything that the holder signed in the source's
 // history.
-func (a History) continuesReclosed(donor History) bool {
-	closedIn, livedThere := a.ClosedIn[donor.Country]
-	if !livedThere || closedIn >= donor.Epoch {
+func (a History) continuesReclosed(source History) bool {
+	closedIn, livedThere := a.ClosedIn[source.Country]
+	if !livedThere || closedIn >= source.Epoch {
 		return false
 	}
 
 	// If the source's closing is later than the one in a, it replaces a closing that was lost. Otherwise it survived
 	// the restore.
-	closedAgain := donor.ClosedAt[donor.Country] > a.ClosedAt[donor.Country]
-	return closedAgain && slices.Contains(a.Transfers, donor.Head)
+	closedAgain := source.ClosedAt[source.Country] > a.ClosedAt[source.Country]
+	return closedAgain && slices.Contains(a.Transfers, source.Head)
 }
 
 // knowsLaterStay reports whether a, a source registry's history, includes a stay in another country that the
@@ -91,18 +91,18 @@ func (a History) knowsLaterStay(destination History) bool {
 
 // restoredSince reports whether a's registry was restored after it closed the passport's earlier stay there, as
 // recorded in the source registry's history. If the source has purged its history, any restore counts.
-func (a History) restoredSince(donor History) bool {
-	closedIn, livedThere := donor.ClosedIn[a.Country]
-	return (livedThere || donor.purged()) && closedIn < a.Epoch
+func (a History) restoredSince(source History) bool {
+	closedIn, livedThere := source.ClosedIn[a.Country]
+	return (livedThere || source.purged()) && closedIn < a.Epoch
 }
 
 // ShowsEarlierStay reports whether a, which says that the passport has moved, predates the move out of the source
 // registry. This happens when a passport returns to a country: a lagging node there still shows the outdated pointer
 // from the first stay.
-func (a History) ShowsEarlierStay(donor History) bool {
+func (a History) ShowsEarlierStay(source History) bool {
 	shown := a.Openings[a.Country]
-	known := donor.Openings[a.Country]
-	if shown != known && a.restoredSince(donor) { // after a restore, the history may have any length
+	known := source.Openings[a.Country]
+	if shown != known && a.restoredSince(source) { // after a restore, the history may have any length
 		return false
 	}
 	return shown.Count <= known.Count
@@ -111,19 +111,19 @@ func (a History) ShowsEarlierStay(donor History) bool {
 // lacksStay reports whether a lacks the passport's last stay in a source registry. If the source has purged its
 // history, lacksStay is true only if a lacks all stays there. The resolver's mark may then be from an earlier stay, and
 // would accept a truncated history.
-func (a History) lacksStay(donor History) bool {
-	carried := a.Openings[donor.Country].Count
-	if donor.purged() {
+func (a History) lacksStay(source History) bool {
+	carried := a.Openings[source.Country].Count
+	if source.purged() {
 		return carried == 0
 	}
-	return carried < donor.Openings[donor.Country].Count
+	return carried < source.Openings[source.Country].Count
 }
 
 // LostStays returns how many source registries, from the start of donors, are missing from a's history because a
 // restore has lost the passport's return.
-func (a History) LostStays(donors []History) int {
+func (a History) LostStays(sources []History) int {
 	next := a
-	for i, d := range slices.Backward(donors) {
+	for i, d := range slices.Backward(sources) {
 		if a.lacksStay(d) && next.restoredSince(d) && !a.continuesRepeated(d) {
 			return i + 1
 		}

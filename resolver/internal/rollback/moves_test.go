@@ -8,7 +8,7 @@ import (
 )
 
 // Country xb shows a passport that left xa with 3 entries, before xa was restored. Now xa has closed it with 6.
-func TestRestoreOfDonorExcusesOnlyTheSameStay(t *testing.T) {
+func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 	shown.ClosedAt = map[registry.Country]registry.Millis{"xa": 2}
@@ -26,10 +26,10 @@ func TestRestoreOfDonorExcusesOnlyTheSameStay(t *testing.T) {
 		"it returned, and left again":            {5, 5, openings{"xa": {Count: 6}, "xb": {Count: 3}}, false},
 		"there was no restore":                   {0, 0, openings{"xa": {Count: 6}}, false},
 	} {
-		donor := History{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
-		donor.Epoch = test.epoch
-		donor.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
-		if got := shown.Fit(donor); (got == Continues) != test.accepted {
+		source := History{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
+		source.Epoch = test.epoch
+		source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
+		if got := shown.Fit(source); (got == Continues) != test.accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
 		}
 	}
@@ -53,20 +53,20 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 	} {
 		shown := History{Country: "xa", Openings: openings{"xb": {Count: test.carried}}}
 		shown.Epoch = 5
-		donor := History{Country: "xb", Openings: openings{"xb": {Count: 6}}}
+		source := History{Country: "xb", Openings: openings{"xb": {Count: 6}}}
 		if !test.purged {
-			donor.Head = "transfer"
-			donor.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn, "xb": 0}
+			source.Head = "transfer"
+			source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn, "xb": 0}
 		}
 
-		if got := shown.LostStays([]History{donor}); got != test.lost {
+		if got := shown.LostStays([]History{source}); got != test.lost {
 			t.Errorf("%s: %d stays count as lost, want %d", name, got, test.lost)
 		}
 	}
 }
 
 // The donor's closing differs from the one that xb shows, and is dated before any restore.
-func TestRestoredDonorMayCloseTheSameTransferAgain(t *testing.T) {
+func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
 		ClosedAt: map[registry.Country]registry.Millis{"xa": 2}, Transfers: []registry.OpID{"undone", "final"}}
@@ -85,12 +85,12 @@ func TestRestoredDonorMayCloseTheSameTransferAgain(t *testing.T) {
 		"another history of the same length":          {5, "forked", 5, 4, false},
 		"there was no restore":                        {0, "final", 5, 4, false},
 	} {
-		donor := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
-		donor.Head = test.head
-		donor.ClosedAt = map[registry.Country]registry.Millis{"xa": test.closedAt}
-		donor.Epoch = test.epoch
-		donor.ClosedIn = map[registry.Country]uint64{"xa": 0}
-		if got := shown.Fit(donor); (got == Continues) != test.accepted {
+		source := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
+		source.Head = test.head
+		source.ClosedAt = map[registry.Country]registry.Millis{"xa": test.closedAt}
+		source.Epoch = test.epoch
+		source.ClosedIn = map[registry.Country]uint64{"xa": 0}
+		if got := shown.Fit(source); (got == Continues) != test.accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
 		}
 	}
@@ -99,7 +99,7 @@ func TestRestoredDonorMayCloseTheSameTransferAgain(t *testing.T) {
 // The passport lived in xa with 3 entries, and xb says that it has returned there. Now xa says that it has moved.
 func TestPointerFromEarlierStayIsRecognised(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
-	donor := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
+	source := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 
 	for name, test := range map[string]struct {
 		count, epoch uint64
@@ -111,7 +111,7 @@ func TestPointerFromEarlierStayIsRecognised(t *testing.T) {
 		"a shorter history after a restore": {2, 5, false},
 	} {
 		shown := History{Country: "xa", Epoch: test.epoch, Openings: openings{"xa": {Count: test.count}}}
-		if got := shown.ShowsEarlierStay(donor); got != test.earlier {
+		if got := shown.ShowsEarlierStay(source); got != test.earlier {
 			t.Errorf("%s: got %t, want %t", name, got, test.earlier)
 		}
 	}

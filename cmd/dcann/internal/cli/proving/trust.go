@@ -81,10 +81,10 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 	t := wallet.Trusted{Trust: signers, Text: z.TrustFile(z.Find(b.Country())), From: "the root zone"}
 	named := map[registry.Country]bool{b.Country(): true}
 	for _, closing := range b.Record.Closings {
-		donor := z.Find((&proof.Bundle{Log: closing.Log}).Country())
-		if donor != nil && !named[donor.Code] {
-			named[donor.Code] = true
-			t.Text = append(t.Text, donor.EverLines()...)
+		source := z.Find((&proof.Bundle{Log: closing.Log}).Country())
+		if source != nil && !named[source.Code] {
+			named[source.Code] = true
+			t.Text = append(t.Text, source.EverLines()...)
 		}
 	}
 

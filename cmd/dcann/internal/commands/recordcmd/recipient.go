@@ -13,9 +13,9 @@ import (
 
 // OpenRecipient returns a client of the country to which a passport moves: at url if that is given, or else where the donor refers
 // to. It fails unless that registry takes passports.
-func OpenRecipient(ctx context.Context, s *program.Session, donor *client.Client, to registry.Country,
+func OpenRecipient(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
-	recipient, err := findRecipient(ctx, s, donor, to, url)
+	recipient, err := findRecipient(ctx, s, source, to, url)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func OpenRecipient(ctx context.Context, s *program.Session, donor *client.Client
 	return recipient, nil
 }
 
-func findRecipient(ctx context.Context, s *program.Session, donor *client.Client, to registry.Country,
+func findRecipient(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	// The root zone may have suspended the country before the nodes know it.
 	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
@@ -38,15 +38,15 @@ func findRecipient(ctx context.Context, s *program.Session, donor *client.Client
 	}
 
 	// The donor answers any identifier of that country with a referral.
-	_, err := donor.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
-	if next := donor.Follow(err); next != nil {
+	_, err := source.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
+	if next := source.Follow(err); next != nil {
 		return next, nil
 	}
 	if err == nil || errors.Is(err, registry.Misdirected) {
 		err = registry.Errorf(registry.Forbidden,
 			"the registry at %s knows no active country %s: either it follows no root zone, "+
 				"or its root zone does not list the country as active",
-			donor.Base(), to)
+			source.Base(), to)
 	}
 	return nil, err
 }
