@@ -21,7 +21,7 @@ import (
 
 // useHTTP2 serves the node over TLS, and returns the count of the resolver's connections to it.
 func (d *distant) useHTTP2() *atomic.Int64 {
-	node := withGrowth(d.publish())
+	node := withConsistencyProof(d.publish())
 	delayed := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(roundTrip)
 		node(w, r)

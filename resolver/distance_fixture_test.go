@@ -83,16 +83,16 @@ func (d *distant) serve(host string, h http.Handler) {
 // publish makes the node serve the registry's current state, and returns that view.
 func (d *distant) publish() rogue.View {
 	v := d.Seal()
-	d.serve("node", withGrowth(v))
+	d.serve("node", withConsistencyProof(v))
 	return v
 }
 
-// withGrowth answers as a node of this release does. A plain View is like a node of an earlier one.
-func withGrowth(v rogue.View) http.HandlerFunc {
+// withConsistencyProof answers as a node of this release does. A plain View is like a node of an earlier one.
+func withConsistencyProof(v rogue.View) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {
-			growth := wire.Growth{Size: v.Size, Root: v.Root, From: rogue.Must(v.Prefix(known, v))}
-			w.Header().Set(wire.HeaderGrowth, growth.String())
+			consistencyProof := wire.ConsistencyProof{Size: v.Size, Root: v.Root, From: rogue.Must(v.Prefix(known, v))}
+			w.Header().Set(wire.HeaderGrowth, consistencyProof.String())
 		}
 		v.ServeHTTP(w, r)
 	}

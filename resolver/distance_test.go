@@ -26,7 +26,7 @@ func TestLookupsAtGrowingLogShareOneCheck(t *testing.T) {
 		node              func(rogue.View) http.Handler
 		roundTrips, tiles int
 	}{
-		"the proof comes with the bundle": {func(v rogue.View) http.Handler { return withGrowth(v) }, 1, 0},
+		"the proof comes with the bundle": {func(v rogue.View) http.Handler { return withConsistencyProof(v) }, 1, 0},
 		"an earlier release":              {func(v rogue.View) http.Handler { return v }, 2, 3},
 		"an invalid proof": {func(v rogue.View) http.Handler {
 			return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -125,7 +125,7 @@ func TestContradictoryExtensionsAreCaughtAtTheSameTime(t *testing.T) {
 					other := d.Fork()
 					d.Grow(3)
 					other.Grow(3 + longer)
-					d.serve("node", routeIf(asksFor(d.Alice), withGrowth(d.Seal()), withGrowth(other.Seal())))
+					d.serve("node", routeIf(asksFor(d.Alice), withConsistencyProof(d.Seal()), withConsistencyProof(other.Seal())))
 
 					var errs [2]error
 					d.measure(
@@ -155,7 +155,7 @@ func TestProofWithBundleRevealsForkWithoutTiles(t *testing.T) {
 		d.mustResolve(d.Vault)
 
 		other.Grow(9)
-		d.serve("node", withGrowth(other.Seal()))
+		d.serve("node", withConsistencyProof(other.Seal()))
 		d.wantCost("the fork", d.measure(func() { d.wantError(d.Alice, Unverifiable, "has forked") }), 1, 1)
 	})
 }

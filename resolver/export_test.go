@@ -4,7 +4,7 @@ import "fmt"
 
 // This file has what the simulation needs from inside the package.
 
-var WithGrowth = withGrowth
+var WithConsistencyProof = withConsistencyProof
 
 // InZone adds a root zone that never changes.
 func InZone(t Trust) Trust { return inZone{t, &Zone{Behind: func() {}}} }

@@ -255,7 +255,7 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 func TestFrozenNodeDoesNotLookCurrent(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		frozen := d.skip(0)
-		d.serve("node", routeIf(asksFor(d.Vault), withGrowth(d.Seal()), frozen))
+		d.serve("node", routeIf(asksFor(d.Vault), withConsistencyProof(d.Seal()), frozen))
 		d.mustResolve(d.Vault)
 
 		time.Sleep(10 * time.Second)

@@ -144,8 +144,8 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if growth, err := wire.ParseGrowth(response.Header.Get(wire.HeaderGrowth)); err == nil {
-		r.state.proved.log.add(growth)
+	if consistencyProof, err := wire.ParseConsistencyProof(response.Header.Get(wire.HeaderGrowth)); err == nil {
+		r.state.proved.log.add(consistencyProof)
 	}
 	return response, nil
 }

@@ -240,7 +240,7 @@ func (n *network) respond(server string, lags bool, w http.ResponseWriter, r *ht
 	if lags && !r.URL.Query().Has(wire.ParamConsistency) && !strings.HasPrefix(r.URL.Path, wire.PathTiles) {
 		lag = 3
 	}
-	resolver.WithGrowth(n.registries[server[:2]].view(lag))(w, r)
+	resolver.WithConsistencyProof(n.registries[server[:2]].view(lag))(w, r)
 }
 
 // takeTraffic returns the traffic since its last call.

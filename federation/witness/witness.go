@@ -213,9 +213,9 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 		return registry.Errorf(registry.Unverifiable, "the checkpoint conflicts with what this witness knows of the log: "+
 			"the log's root hash at size %d is %s: expected %s",
 			c.Size, c.Root, last.Root)
-	case a.Old == 0 && len(a.Growth) == 0: // every checkpoint extends the empty log
+	case a.Old == 0 && len(a.ConsistencyProof) == 0: // every checkpoint extends the empty log
 		return nil
-	case c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, Growth: a.Growth}):
+	case c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, ConsistencyProof: a.ConsistencyProof}):
 		return nil
 	}
 	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
@@ -248,7 +248,7 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 
 	// Compute the root hash that the request's proof implies for the size of last. If the proof leads from that root to c,
 	// and the root is not that of last, then the log has signed two histories.
-	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.Growth, c.Size, last.Size), Growth: a.Growth}
+	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof}
 	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
 		path, err := l.dir.Keep(lie.Evidence)
 		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", lie, "evidence", path, "error", err)

@@ -90,9 +90,9 @@ func TestAddCheckpointStatuses(t *testing.T) {
 		"a leading zero":         {changed("old ", "old 0"), 400, ""},
 		"a negative size":        {changed("old ", "old -"), 400, ""},
 		"a line that is no hash": {changed("\n", "\nAAAA\n"), 400, ""},
-		"64 hashes": {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 64),
+		"64 hashes": {wire.AddCheckpoint{Old: first.Size, ConsistencyProof: make([]merkle.Hash, 64),
 			Checkpoint: next.Note}.Bytes(), 400, ""},
-		"63 hashes": {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 63),
+		"63 hashes": {wire.AddCheckpoint{Old: first.Size, ConsistencyProof: make([]merkle.Hash, 63),
 			Checkpoint: next.Note}.Bytes(), 422, "unproved"},
 		"old above the size": {older.Request(first.Size).Bytes(), 400, ""},
 		// The checkpoint must be signed by a known log.

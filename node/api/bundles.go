@@ -134,7 +134,7 @@ func (s proofHandlers) renderBundles(ctx context.Context, c echo.Context, p *pag
 			line = []byte("{}")
 			read += pageStep
 		case b.Record == nil: // the policy
-			s.setGrowth(c, b)
+			s.setConsistencyProof(c, b)
 			line = b.JSON()
 			read += len(b.Policy.Entries)
 		default:

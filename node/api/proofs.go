@@ -265,7 +265,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, nee
 	}
 
 	at.sealed = s.sealedValue()
-	prove = s.withGrowth(c, prove)
+	prove = s.withConsistencyProof(c, prove)
 	body, err := s.shortBundle(c.Request().Context(), prove)
 	if err == nil && len(body) <= requestBytes {
 		return (&page{body: body}).send(c, s.sharedState, at)

@@ -42,8 +42,8 @@ type Log interface {
 	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have another.
 	// Any other error says nothing about the root.
 	Holds(size int64, root merkle.Hash) error
-	// Growth returns the consistency proof from the first size leaves to the checkpoint c.
-	Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
+	// ProveConsistency returns the consistency proof from the first size leaves to the checkpoint c.
+	ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
 }
 
 var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)

@@ -27,7 +27,7 @@ func (r fakeLog) Holds(size int64, root merkle.Hash) error {
 	return nil
 }
 
-func (fakeLog) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) {
+func (fakeLog) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Hash, error) {
 	return nil, errors.ErrUnsupported
 }
 

@@ -230,7 +230,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	for range 2 {
 		request = wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
 		if request.Old > 0 {
-			request.Growth, err = log.Growth(request.Old, c)
+			request.ConsistencyProof, err = log.ProveConsistency(request.Old, c)
 			if err != nil {
 				return s, err
 			}

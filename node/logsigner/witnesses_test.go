@@ -142,7 +142,9 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 // logWithEmptyProofs is a log for witnesses that look at no proof.
 type logWithEmptyProofs struct{ fakeLog }
 
-func (logWithEmptyProofs) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) { return nil, nil }
+func (logWithEmptyProofs) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Hash, error) {
+	return nil, nil
+}
 
 // withTwoWitnesses runs test with a clock of its own, and the witnesses near and far, of which one is a quorum. far
 // cosigns unless its function returns another answer.

@@ -303,10 +303,10 @@ func (l Log) Holds(size int64, root merkle.Hash) error {
 	return err
 }
 
-// Growth returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
-func (l Log) Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
+// ProveConsistency returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
+func (l Log) ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
 	p, err := l.Prefix(size, c)
-	return p.Growth, err
+	return p.ConsistencyProof, err
 }
 
 // Prefix is Growth together with the log's root at that size.

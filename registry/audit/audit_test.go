@@ -233,7 +233,7 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 			}
 
 			powerOfTwo := m&(m-1) == 0 // then the consistency proof omits the old root
-			if m < n && !powerOfTwo && merkle.GrownFrom(large.Request(m).Growth, n, m) != honest.Root {
+			if m < n && !powerOfTwo && merkle.GrownFrom(large.Request(m).ConsistencyProof, n, m) != honest.Root {
 				t.Errorf("the proof from size %d to %d claims another root", m, n)
 			}
 

@@ -43,9 +43,9 @@ func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
 	return proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log.Root()}, tiles
 }
 
-// CheckGrowth accepts an older checkpoint only if the server's tiles prove it to be a prefix of the newer log. Here that log
+// CheckConsistency accepts an older checkpoint only if the server's tiles prove it to be a prefix of the newer log. Here that log
 // has 700 leaves of epoch 1, so epoch 2 is a fork.
-func TestCheckGrowth(t *testing.T) {
+func TestCheckConsistency(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)
 	cases := []struct {
@@ -77,7 +77,7 @@ func TestCheckGrowth(t *testing.T) {
 			return tile
 		})
 
-		err := c.CheckGrowth(t.Context(), older, newer)
+		err := c.CheckConsistency(t.Context(), older, newer)
 		if tc.want == "" {
 			if err != nil {
 				t.Errorf("%+v: unexpected error: %v", tc, err)

@@ -22,10 +22,10 @@ func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 	return string(a.body), err
 }
 
-// CheckGrowth checks that the log of a verified checkpoint begins with all entries of an older one. It
+// CheckConsistency checks that the log of a verified checkpoint begins with all entries of an older one. It
 // fetches the few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or
 // if a tile is wrong. Otherwise it is NotFound, or one that every read can have.
-func (c *Client) CheckGrowth(ctx context.Context, older, newer proof.Checkpoint) error {
+func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkpoint) error {
 	tiles, err := c.FetchTiles(ctx, newer, func(blank merkle.Tiles) { _ = newer.Extends(older, blank) })
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 		"Bundle":         func(c *Client) error { _, _, err := c.Bundle(ctx, someID, proof.Query{}, false); return err },
 		"Bundles":        func(c *Client) error { _, _, err := c.Bundles(ctx, ids, 0); return err },
 		"SealedBundles":  func(c *Client) error { _, _, err := c.SealedBundles(ctx, ids, 0); return err },
-		"CheckGrowth":    func(c *Client) error { return c.CheckGrowth(ctx, older, newer) },
+		"CheckGrowth":    func(c *Client) error { return c.CheckConsistency(ctx, older, newer) },
 		"Checkpoint":     func(c *Client) error { return errorOf(c.Checkpoint(ctx)) },
 		"CheckpointKey":  func(c *Client) error { return errorOf(c.CheckpointKey(ctx)) },
 		"Events":         func(c *Client) error { return c.Events(ctx, Follow{}, ignore) },

@@ -132,7 +132,7 @@ func FuzzCheckLog(f *testing.F) {
 		if err := CheckLeaf(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
 			t.Errorf("leaf %d of %d was proved", index, size)
 		}
-		if err := CheckGrowth(proof, size, root, index, root); err == nil && size != index {
+		if err := CheckConsistency(proof, size, root, index, root); err == nil && size != index {
 			t.Errorf("growth from %d to %d was proved", index, size)
 		}
 	})

@@ -128,10 +128,10 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// ProveGrowth returns the proof that the log begins with the same leaves as when it had this smaller size.
-// CheckGrowth checks it. The error's kind is Invalid for a size below 1 or above that of the log, and Damaged
+// ProveConsistency returns the proof that the log begins with the same leaves as when it had this smaller size.
+// CheckConsistency checks it. The error's kind is Invalid for a size below 1 or above that of the log, and Damaged
 // if the tiles do not fit the root.
-func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
+func (l Log) ProveConsistency(size int64, tiles Tiles) ([]Hash, error) {
 	if size < 1 || size > l.size {
 		return nil, errorf(Invalid, "cannot prove that the log grew from size %d to %d: the old size must be 1 to %d",
 			size, l.size, l.size)
@@ -162,10 +162,10 @@ func CheckLeaf(proof []Hash, size int64, root Hash, index int64, leaf Leaf) erro
 	return nil
 }
 
-// CheckGrowth checks that the log with this size and root begins with the leaves of the one with oldSize and
-// oldRoot. The error's kind is Unproven. If oldSize is 0, CheckGrowth always returns an error. Every log
+// CheckConsistency checks that the log with this size and root begins with the leaves of the one with oldSize and
+// oldRoot. The error's kind is Unproven. If oldSize is 0, CheckConsistency always returns an error. Every log
 // begins with the empty one, so this needs no proof.
-func CheckGrowth(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
+func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
 	if size > maxSize || tlog.CheckTree(proof, size, root, oldSize, oldRoot) != nil {
 		return errorf(Unproven, "the consistency proof is invalid: "+
 			"it does not show that the log of size %d is the beginning of the log of size %d", oldSize, size)

@@ -124,10 +124,10 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 		t.Fatal(err)
 	}
 	oldRoot := old.Root()
-	if proof, err = log.ProveGrowth(old.Size(), tiles); err != nil {
+	if proof, err = log.ProveConsistency(old.Size(), tiles); err != nil {
 		t.Fatal(err)
 	}
-	if err := CheckGrowth(proof, size, root, old.Size(), oldRoot); err != nil {
+	if err := CheckConsistency(proof, size, root, old.Size(), oldRoot); err != nil {
 		t.Errorf("CheckGrowth: %v", err)
 	}
 	if err := tdproof.VerifyConsistency(rfc6962.DefaultHasher, uint64(old.Size()), uint64(size), bytesOf(proof), oldRoot[:], root[:]); err != nil {
@@ -138,7 +138,7 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 	for i := range proof {
 		bad := slices.Clone(proof)
 		bad[i][5] ^= 1
-		wantKind(t, CheckGrowth(bad, size, root, old.Size(), oldRoot), Unproven)
+		wantKind(t, CheckConsistency(bad, size, root, old.Size(), oldRoot), Unproven)
 	}
 }
 
@@ -165,7 +165,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	}
 
 	for _, size := range []int64{-1, 0, 1001} {
-		_, err := log.ProveGrowth(size, tiles)
+		_, err := log.ProveConsistency(size, tiles)
 		wantKind(t, err, Invalid)
 	}
 
@@ -187,7 +187,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 
 	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog does not return for the last
 		wantKind(t, CheckLeaf(proof, size, root, 300, leaves[300]), Unproven)
-		wantKind(t, CheckGrowth(proof, size, root, 300, root), Unproven)
+		wantKind(t, CheckConsistency(proof, size, root, 300, root), Unproven)
 	}
 
 	// Damaged tiles. A tile has 256 hashes, so tile 001 covers leaves 256 to 511, and tile 003 is the last one.
@@ -195,7 +195,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	_, err = log.ProveLeaf(300, tiles)
 	wantKind(t, err, Damaged)
 
-	_, err = log.ProveGrowth(400, tiles)
+	_, err = log.ProveConsistency(400, tiles)
 	wantKind(t, err, Damaged)
 	tiles["tile/0/003"][40] ^= 1
 	if again, err := OpenLog(1000, tiles); err != nil || again.Root() == root {

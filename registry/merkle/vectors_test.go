@@ -58,10 +58,10 @@ type badVector struct {
 }
 
 type logVector struct {
-	Size   int64      `json:"size"`
-	Root   hexBytes   `json:"root"`
-	Leaf0  []hexBytes `json:"leaf0"`  // proof that leaf 0 is in the log
-	Growth []hexBytes `json:"growth"` // proof that the log grew from size 1
+	Size             int64      `json:"size"`
+	Root             hexBytes   `json:"root"`
+	Leaf0            []hexBytes `json:"leaf0"`  // proof that leaf 0 is in the log
+	ConsistencyProof []hexBytes `json:"growth"` // proof that the log grew from size 1
 }
 
 type openingVector struct {
@@ -218,11 +218,11 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 		v := logVector{Size: size, Root: root[:]}
 		if size > 0 {
 			leaf, err := l.ProveLeaf(0, tiles)
-			growth, err2 := l.ProveGrowth(1, tiles)
+			consistencyProof, err2 := l.ProveConsistency(1, tiles)
 			if err != nil || err2 != nil {
 				t.Fatalf("ProveLeaf: %v, ProveGrowth: %v", err, err2)
 			}
-			v.Leaf0, v.Growth = hexOf(leaf), hexOf(growth)
+			v.Leaf0, v.ConsistencyProof = hexOf(leaf), hexOf(consistencyProof)
 		}
 
 		all = append(all, v)

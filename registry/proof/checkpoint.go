@@ -93,9 +93,9 @@ func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 
 // Prefix is the beginning of a log.
 type Prefix struct {
-	Size   int64         `json:"size"`
-	Root   merkle.Hash   `json:"root"`
-	Growth []merkle.Hash `json:"growth"` // consistency proof from there to the whole log (RFC 6962)
+	Size             int64         `json:"size"`
+	Root             merkle.Hash   `json:"root"`
+	ConsistencyProof []merkle.Hash `json:"growth"` // consistency proof from there to the whole log (RFC 6962)
 }
 
 // Prefix proves the root of the first size leaves of the log, 1 to all of them. tiles are those of c, and
@@ -109,7 +109,7 @@ func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 	var part merkle.Log
 	whole, err := merkle.OpenLog(c.Size, tiles)
 	if err == nil {
-		p.Growth, err = whole.ProveGrowth(size, tiles)
+		p.ConsistencyProof, err = whole.ProveConsistency(size, tiles)
 	}
 	if err == nil {
 		part, err = merkle.OpenLog(size, tiles)
@@ -124,5 +124,5 @@ func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 
 // BeginsWith reports whether p is proved to be the beginning of the log of c.
 func (c Checkpoint) BeginsWith(p Prefix) bool {
-	return merkle.CheckGrowth(p.Growth, c.Size, c.Root, p.Size, p.Root) == nil
+	return merkle.CheckConsistency(p.ConsistencyProof, c.Size, c.Root, p.Size, p.Root) == nil
 }

@@ -180,7 +180,7 @@ func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t
 
 	t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id))
 	if err == nil && t.Kept.Proof != nil {
-		err = t.checkGrowth(ctx, c)
+		err = t.checkConsistency(ctx, c)
 	}
 	if t.Untimely != nil { // an old proof that lacks later changes is no evidence against the registry
 		return t, err
@@ -241,14 +241,14 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 	return history, Kept{Proof: t.Bundle}.CheckHistory(history)
 }
 
-// checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log,
+// checkConsistency checks that the log has only grown since the kept proof. After a restore there is another log,
 // which cannot be compared.
-func (t Proved) checkGrowth(ctx context.Context, c *client.Client) error {
+func (t Proved) checkConsistency(ctx context.Context, c *client.Client) error {
 	older, err := t.Kept.Proof.Checkpoint()
 	if err != nil || older.Origin != t.Answer.Origin {
 		return err
 	}
-	return c.CheckGrowth(ctx, older, t.Answer.Checkpoint)
+	return c.CheckConsistency(ctx, older, t.Answer.Checkpoint)
 }
 
 // keepProof waits until an accepted operation is published, and keeps its proof in the wallet directory. The

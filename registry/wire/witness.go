@@ -19,7 +19,7 @@ const (
 	PathAddCheckpoint = "/add-checkpoint"
 	TypeLogSize       = "text/x.tlog.size" // media type of the response with status 409
 
-	maxGrowth        = 63                         // hashes in a consistency proof
+	maxProofHashes   = 63                         // hashes in a consistency proof
 	MaxAddCheckpoint = proof.MaxCheckpoint + 4096 // bytes
 )
 
@@ -28,15 +28,15 @@ func OriginHash(origin string) string { return fmt.Sprintf("%x", sha256.Sum256([
 
 // AddCheckpoint asks a witness for a cosignature.
 type AddCheckpoint struct {
-	Old        int64         // the size that the witness has cosigned last; 0 for none
-	Growth     []merkle.Hash // consistency proof from there
-	Checkpoint string        // signed note
+	Old              int64         // the size that the witness has cosigned last; 0 for none
+	ConsistencyProof []merkle.Hash // consistency proof from there
+	Checkpoint       string        // signed note
 }
 
 // Bytes returns the body of the request.
 func (a AddCheckpoint) Bytes() []byte {
 	b := fmt.Appendf(nil, "old %d\n", a.Old)
-	for _, h := range a.Growth {
+	for _, h := range a.ConsistencyProof {
 		b = fmt.Appendln(b, h)
 	}
 	return append(append(b, '\n'), a.Checkpoint...)
@@ -45,18 +45,18 @@ func (a AddCheckpoint) Bytes() []byte {
 // ParseAddCheckpoint parses a request body. It does not validate the checkpoint. The error's kind is Invalid.
 func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 	head, checkpoint, _ := strings.Cut(string(body), "\n\n")
-	lines := strings.SplitN(head, "\n", 1+maxGrowth)
+	lines := strings.SplitN(head, "\n", 1+maxProofHashes)
 	a.Old, _ = strconv.ParseInt(strings.TrimPrefix(lines[0], "old "), 10, 64)
 	for _, line := range lines[1:] {
 		h, _ := tlog.ParseHash(line)
-		a.Growth = append(a.Growth, h)
+		a.ConsistencyProof = append(a.ConsistencyProof, h)
 	}
 
 	// The format is canonical, so re-encoding detects every parse error above.
 	a.Checkpoint = checkpoint
 	if a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
 		return AddCheckpoint{}, registry.Errorf(registry.Invalid,
-			`expected the line "old SIZE", at most %d lines with a hash in base64, an empty line, and a checkpoint`, maxGrowth)
+			`expected the line "old SIZE", at most %d lines with a hash in base64, an empty line, and a checkpoint`, maxProofHashes)
 	}
 	return a, nil
 }

@@ -81,7 +81,7 @@ func (v View) Tile(t merkle.Tile) ([]byte, error) {
 // Request asks a witness that has cosigned the size old.
 func (v View) Request(old int64) wire.AddCheckpoint {
 	p, _ := v.Prefix(old, v) // there is no proof from 0, or from a larger size
-	return wire.AddCheckpoint{Old: old, Growth: p.Growth, Checkpoint: v.Note}
+	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 
 // Cosign asks the witness at url, and adds its answer to the checkpoint.

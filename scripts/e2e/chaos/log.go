@@ -95,7 +95,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 	for text := range t.checkpoints.seen {
 		older, err := proof.ParseCheckpoint(text)
 		if err == nil {
-			err = clients[older.Size%int64(len(clients))].CheckGrowth(ctx, older, last)
+			err = clients[older.Size%int64(len(clients))].CheckConsistency(ctx, older, last)
 		}
 		if err != nil {
 			return err

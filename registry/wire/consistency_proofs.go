@@ -17,13 +17,13 @@ const (
 	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
 	HeaderKnownSize = "Dcann-Known-Size"
 
-	// HeaderGrowth, in the response, is the Growth from that size to the bundle's checkpoint, if the checkpoint is larger.
+	// HeaderGrowth, in the response, is the ConsistencyProof from that size to the bundle's checkpoint, if the checkpoint is larger.
 	HeaderGrowth = "Dcann-Growth"
 )
 
-// Growth is a consistency proof (RFC 6962): the log with this size and root extends a smaller log. It does not prove who
+// ConsistencyProof is a consistency proof (RFC 6962): the log with this size and root extends a smaller log. It does not prove who
 // signed either one.
-type Growth struct {
+type ConsistencyProof struct {
 	Size int64
 	Root merkle.Hash
 	From proof.Prefix
@@ -31,38 +31,38 @@ type Growth struct {
 
 // String returns the value of HeaderGrowth: the old size, the new size, the old root, the new root and the hashes of the
 // proof, with spaces between them. Hashes are in base64.
-func (g Growth) String() string {
+func (g ConsistencyProof) String() string {
 	text := fmt.Appendf(nil, "%d %d %s %s", g.From.Size, g.Size, g.From.Root, g.Root)
-	for _, hash := range g.From.Growth {
+	for _, hash := range g.From.ConsistencyProof {
 		text = fmt.Appendf(text, " %s", hash)
 	}
 	return string(text)
 }
 
-var errGrowth = registry.Errorf(registry.Unverifiable, "the header %s is not a valid consistency proof", HeaderGrowth)
+var errConsistencyProof = registry.Errorf(registry.Unverifiable, "the header %s is not a valid consistency proof", HeaderGrowth)
 
-// ParseGrowth reads the value of HeaderGrowth, and verifies the proof. The error's kind is Unverifiable.
-func ParseGrowth(text string) (Growth, error) {
-	var g Growth
+// ParseConsistencyProof reads the value of HeaderGrowth, and verifies the proof. The error's kind is Unverifiable.
+func ParseConsistencyProof(text string) (ConsistencyProof, error) {
+	var g ConsistencyProof
 	words := strings.Fields(text)
 	if _, err := fmt.Sscanf(text, "%d %d", &g.From.Size, &g.Size); err != nil || len(words) < 4 {
-		return Growth{}, errGrowth
+		return ConsistencyProof{}, errConsistencyProof
 	}
 
 	var hashes []merkle.Hash
 	for _, word := range words[2:] {
 		hash, err := tlog.ParseHash(word)
 		if err != nil {
-			return Growth{}, errGrowth
+			return ConsistencyProof{}, errConsistencyProof
 		}
 		hashes = append(hashes, hash)
 	}
 	g.From.Root = hashes[0]
 	g.Root = hashes[1]
-	g.From.Growth = hashes[2:]
+	g.From.ConsistencyProof = hashes[2:]
 
-	if merkle.CheckGrowth(g.From.Growth, g.Size, g.Root, g.From.Size, g.From.Root) != nil {
-		return Growth{}, errGrowth
+	if merkle.CheckConsistency(g.From.ConsistencyProof, g.Size, g.Root, g.From.Size, g.From.Root) != nil {
+		return ConsistencyProof{}, errConsistencyProof
 	}
 	return g, nil
 }

@@ -16,8 +16,8 @@ import (
 // proof arrives with a bundle. Otherwise it is computed from tiles, in one round trip. That happens if a proxy strips the
 // header, if the checkpoint comes from a witness, or if the stored checkpoint changed during the request.
 
-// growthsKept is the number of cached consistency proofs. It covers about a minute of a busy log's checkpoints.
-const growthsKept = 64
+// consistencyProofsKept is the number of cached consistency proofs. It covers about a minute of a busy log's checkpoints.
+const consistencyProofsKept = 64
 
 // checkedLog caches recent verification results for a country's log.
 //
@@ -25,8 +25,8 @@ const growthsKept = 64
 // proofs do not say which branch of a forked log is accepted. Only the stored checkpoint decides that, and each fetch
 // reads it.
 type checkedLog struct {
-	mu      sync.Mutex
-	growths []wire.Growth // oldest first
+	mu                sync.Mutex
+	consistencyProofs []wire.ConsistencyProof // oldest first
 
 	// These fields cache the verifier of the latest seal, so that the log's and witnesses' signatures are checked only
 	// once.
@@ -53,23 +53,25 @@ type treeHead struct {
 	root merkle.Hash
 }
 
-func headOf(c proof.Checkpoint) treeHead { return treeHead{c.Size, c.Root} }
-func startOf(g wire.Growth) treeHead     { return treeHead{g.From.Size, g.From.Root} }
-func endOf(g wire.Growth) treeHead       { return treeHead{g.Size, g.Root} }
+func headOf(c proof.Checkpoint) treeHead       { return treeHead{c.Size, c.Root} }
+func startOf(g wire.ConsistencyProof) treeHead { return treeHead{g.From.Size, g.From.Root} }
+func endOf(g wire.ConsistencyProof) treeHead   { return treeHead{g.Size, g.Root} }
 
 // add remembers a proof that has been verified.
-func (c *checkedLog) add(g wire.Growth) {
+func (c *checkedLog) add(g wire.ConsistencyProof) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	same := func(known wire.Growth) bool { return startOf(known) == startOf(g) && endOf(known) == endOf(g) }
-	if slices.ContainsFunc(c.growths, same) {
+	same := func(known wire.ConsistencyProof) bool {
+		return startOf(known) == startOf(g) && endOf(known) == endOf(g)
+	}
+	if slices.ContainsFunc(c.consistencyProofs, same) {
 		return
 	}
-	if len(c.growths) == growthsKept {
-		c.growths = slices.Delete(c.growths, 0, 1)
+	if len(c.consistencyProofs) == consistencyProofsKept {
+		c.consistencyProofs = slices.Delete(c.consistencyProofs, 0, 1)
 	}
-	c.growths = append(c.growths, g)
+	c.consistencyProofs = append(c.consistencyProofs, g)
 }
 
 // prefix returns the cached consistency proof from the given size to a tree head.
@@ -77,7 +79,7 @@ func (c *checkedLog) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	for _, g := range c.growths {
+	for _, g := range c.consistencyProofs {
 		if endOf(g) == of && g.From.Size == size {
 			return g.From, true
 		}
@@ -92,7 +94,7 @@ func (c *checkedLog) extends(large, small treeHead) bool {
 
 	reached := []treeHead{small}
 	for i := 0; i < len(reached); i++ {
-		for _, g := range c.growths {
+		for _, g := range c.consistencyProofs {
 			if startOf(g) == reached[i] && !slices.Contains(reached, endOf(g)) {
 				reached = append(reached, endOf(g))
 			}
@@ -127,7 +129,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 		if err != nil {
 			return err
 		}
-		checked.add(wire.Growth{Size: large.Size, Root: large.Root, From: p})
+		checked.add(wire.ConsistencyProof{Size: large.Size, Root: large.Root, From: p})
 		return audit.ComparePrefix(small, large, p)
 	})
 }

@@ -25,7 +25,7 @@ func TestBundlesComeWithConsistencyProof(t *testing.T) {
 			"one bundle": f.get(path, wire.HeaderKnownSize, known),
 			"a batch":    f.post(wire.PathBundles, wire.TypeJSON, []byte(`["`+holder.id+`"]`), wire.HeaderKnownSize, known),
 		} {
-			g, err := wire.ParseGrowth(a.want(t, 200).Header.Get(wire.HeaderGrowth))
+			g, err := wire.ParseConsistencyProof(a.want(t, 200).Header.Get(wire.HeaderGrowth))
 			if err != nil || g.From.Root != old.Root || g.Root != now.Root {
 				t.Errorf("%s: got %+v, %v; want the proof from %s to %s", name, g, err, old.Root, now.Root)
 			}

@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// setGrowth sets the header with the consistency proof from the size that the client knows to the checkpoint of b. The header
+// setConsistencyProof sets the header with the consistency proof from the size that the client knows to the checkpoint of b. The header
 // only saves a round trip, so it is left out if anything is wrong. The client then asks for tiles.
-func (s proofHandlers) setGrowth(c echo.Context, b *proof.Bundle) {
+func (s proofHandlers) setConsistencyProof(c echo.Context, b *proof.Bundle) {
 	known, err := strconv.ParseInt(c.Request().Header.Get(wire.HeaderKnownSize), 10, 64)
 	if err != nil || known < 1 {
 		return
@@ -26,16 +26,16 @@ func (s proofHandlers) setGrowth(c echo.Context, b *proof.Bundle) {
 		return
 	}
 
-	growth := wire.Growth{Size: checkpoint.Size, Root: checkpoint.Root, From: prefix}
-	c.Response().Header().Set(wire.HeaderGrowth, growth.String())
+	consistencyProof := wire.ConsistencyProof{Size: checkpoint.Size, Root: checkpoint.Root, From: prefix}
+	c.Response().Header().Set(wire.HeaderGrowth, consistencyProof.String())
 }
 
-// withGrowth returns a prover that also calls setGrowth.
-func (s proofHandlers) withGrowth(c echo.Context, prove prover) prover {
+// withConsistencyProof returns a prover that also calls setConsistencyProof.
+func (s proofHandlers) withConsistencyProof(c echo.Context, prove prover) prover {
 	return func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		b, err := prove(ctx, step)
 		if err == nil {
-			s.setGrowth(c, b)
+			s.setConsistencyProof(c, b)
 		}
 		return b, err
 	}
