@@ -106,8 +106,8 @@ func TestFormatExamples(t *testing.T) {
 	status := signed("registry", "", TypStatus, "status payload").Compact()
 	wantExample("status", status)
 	must(reg.SubmitStatus(must(ParseStatus([]byte(status)))(t), now))(t)
-	if _, standing := reg.Accreditation(org.ID); standing != OrgActive {
-		t.Errorf("after the status, the organisation is %s, want active", standing)
+	if _, orgStatus := reg.Accreditation(org.ID); orgStatus != OrgActive {
+		t.Errorf("after the status, the organisation is %s, want active", orgStatus)
 	}
 
 	// A passport with one strand.

@@ -53,7 +53,7 @@ type finalState struct {
 	Undone     []uint64  `json:"undone,omitempty"`
 	FinalAt    Millis    `json:"finalAt,omitempty"`
 	Held       []Digest  `json:"held,omitempty"`
-	Standing   OrgStatus `json:"standing,omitempty"` // of organisations
+	OrgStatus  OrgStatus `json:"standing,omitempty"` // of organisations
 	Epoch      uint64    `json:"epoch,omitempty"`
 	Accredited []Purpose `json:"accredited,omitempty"`
 	Accepted   []Digest  `json:"accepted,omitempty"`
@@ -86,8 +86,8 @@ func finalStateOf(reg *memRegistry, id ID) finalState {
 	}
 
 	if l.Kind == Organisation {
-		a, standing := reg.Accreditation(id)
-		e.Standing = standing
+		a, status := reg.Accreditation(id)
+		e.OrgStatus = status
 		e.Epoch = a.Epoch
 		e.Accredited = reg.replayOf(id).AccreditedUses()
 	}

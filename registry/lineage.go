@@ -36,9 +36,9 @@ type Lineage struct {
 	// head is a deactivation, the operation before it. An erased record has none in force.
 	RecordSeq uint64
 
-	// Stack has the operations that stand (see Standing), oldest first, without the create. The next
+	// Stack has the operations that stand (see EffectiveOperation), oldest first, without the create. The next
 	// operation removes the ones that are older than the recovery window.
-	Stack []Standing
+	Stack []EffectiveOperation
 
 	// Recent has the operations that count for quotas, oldest first. The next operation removes the ones that
 	// are at least 24 hours old.
@@ -48,8 +48,8 @@ type Lineage struct {
 	Moves []Move
 }
 
-// Standing is an operation on the stack: accepted and not undone.
-type Standing struct {
+// EffectiveOperation is an operation on the stack: accepted and not undone.
+type EffectiveOperation struct {
 	Op     OpID
 	Act    Act
 	Seq    uint64
@@ -76,7 +76,7 @@ type Env struct {
 	// InForce is the record in force. It is nil for a create and for an erased record.
 	InForce *Record
 	// RecordAt returns the record that the operation with this seq carried. Check calls it only for a
-	// recover, with the Base of a Standing.
+	// recover, with the Base of a EffectiveOperation.
 	RecordAt func(seq uint64) (*Record, error)
 	// Held returns the disclosure that the registry holds for a digest of this record. ok is false if it
 	// holds none.
@@ -88,7 +88,7 @@ type Env struct {
 type Verified struct {
 	op     *Operation
 	next   Lineage
-	undone []Standing
+	undone []EffectiveOperation
 }
 
 // Operation returns the checked operation.
@@ -98,7 +98,7 @@ func (v Verified) Operation() *Operation { return v.op }
 func (v Verified) Next() Lineage { return v.next }
 
 // Undone returns the operations that a recover took off the stack, oldest first.
-func (v Verified) Undone() []Standing { return v.undone }
+func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
 // Check judges op against the lineage l of its record, in the order of DESIGN 6 from status 421 on. l is nil
 // if there is no such record. ParseOperation has checked the form before. The caller must also look for op
@@ -223,7 +223,7 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	next.Recent = slices.Clone(l.Recent)
 	next.Stack = l.undoable(env)
 
-	pushed := Standing{Op: op.Name, Act: op.Act, Seq: op.Seq, Time: env.Now, Signer: op.Signer, Base: l.RecordSeq}
+	pushed := EffectiveOperation{Op: op.Name, Act: op.Act, Seq: op.Seq, Time: env.Now, Signer: op.Signer, Base: l.RecordSeq}
 	base = env.InForce
 	if op.Act == Recover {
 		next.Stack, v.undone, base, err = takeOff(next.Stack, op, env)
@@ -259,8 +259,8 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 
 // undoable returns a copy of the part of the stack inside the recovery window. An operation exactly as old as
 // the window is still inside (DESIGN 6, rule 3).
-func (l *Lineage) undoable(env Env) []Standing {
-	from := slices.IndexFunc(l.Stack, func(s Standing) bool { return env.Now <= s.Time.Add(env.Policy.Window()) })
+func (l *Lineage) undoable(env Env) []EffectiveOperation {
+	from := slices.IndexFunc(l.Stack, func(s EffectiveOperation) bool { return env.Now <= s.Time.Add(env.Policy.Window()) })
 	if from < 0 {
 		return nil
 	}
@@ -269,8 +269,8 @@ func (l *Lineage) undoable(env Env) []Standing {
 
 // takeOff splits the stack at op.Undo. It checks whether op's signer outranks the signer of every operation
 // that op takes off, by the rotation of op.Undo's base (DESIGN 6, rule 3).
-func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing, base *Record, err error) {
-	at := slices.IndexFunc(stack, func(s Standing) bool { return s.Op == op.Undo })
+func takeOff(stack []EffectiveOperation, op *Operation, env Env) (rest, undone []EffectiveOperation, base *Record, err error) {
+	at := slices.IndexFunc(stack, func(s EffectiveOperation) bool { return s.Op == op.Undo })
 	if at < 0 {
 		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: an operation can be undone only if it still stands (was not "+
 			"undone), is not the create operation, and is at most %v old", op.Undo, env.Policy.Window())
@@ -327,7 +327,7 @@ func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 
 // Undoable returns the operations that some key can still undo at now, oldest first. Whoever undoes one may
 // bring back the record at its Base (DESIGN 6).
-func (l *Lineage) Undoable(now Millis, window time.Duration) (some []Standing) {
+func (l *Lineage) Undoable(now Millis, window time.Duration) (some []EffectiveOperation) {
 	for s := range l.outranked() {
 		if now <= s.Time.Add(window) {
 			some = append(some, *s)
@@ -338,7 +338,7 @@ func (l *Lineage) Undoable(now Millis, window time.Duration) (some []Standing) {
 }
 
 // OldestUndoable returns the first operation of Undoable, without building the list. ok is false if there is none.
-func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Standing, ok bool) {
+func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest EffectiveOperation, ok bool) {
 	for s := range l.outranked() {
 		if now <= s.Time.Add(window) {
 			oldest = *s
@@ -350,8 +350,8 @@ func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Stand
 
 // outranked yields the operations of the stack that some key could undo, apart from the time, newest first. To undo one,
 // the key must also undo all operations above it. That is impossible once the first key of its base has signed one of them.
-func (l *Lineage) outranked() iter.Seq[*Standing] {
-	return func(yield func(*Standing) bool) {
+func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
+	return func(yield func(*EffectiveOperation) bool) {
 		var signers []jws.Multikey // of this operation and those above it
 		for i := len(l.Stack) - 1; i >= 0; i-- {
 			s := &l.Stack[i]

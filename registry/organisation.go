@@ -25,13 +25,13 @@ type Accreditation struct {
 	Reason string
 
 	// Seq is the seq of the operation that the last active status confirmed. While the record in force has
-	// another identity than that operation's, an active organisation is pending (see Standing).
+	// another identity than that operation's, an active organisation is pending (see EffectiveOperation).
 	Seq uint64
 }
 
-// Standing derives the standing of an organisation from the statement in force and the record in force. named
+// EffectiveStatus derives the standing of an organisation from the statement in force and the record in force. named
 // is the record that operation a.Seq carried, or nil if there was no active status.
-func (a Accreditation) Standing(inForce, named *Record) OrgStatus {
+func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	switch {
 	case a.Status == OrgSuspended || a.Status == OrgRevoked:
 		return a.Status
@@ -149,7 +149,7 @@ type ProviderView struct {
 	Known     bool
 	Reachable bool
 	Status    Status
-	Standing  OrgStatus
+	OrgStatus OrgStatus
 	Endpoints []Endpoint
 }
 
@@ -168,13 +168,13 @@ func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
 		return CountryUnreachable
 	case !p.Known:
 		return ProviderUnknown
-	case p.Standing == OrgRevoked: // comes first, so that a deactivation does not hide it
+	case p.OrgStatus == OrgRevoked: // comes first, so that a deactivation does not hide it
 		return ProviderRevoked
 	case p.Status != Active:
 		return ProviderDeactivated
-	case p.Standing == OrgSuspended:
+	case p.OrgStatus == OrgSuspended:
 		return ProviderSuspended
-	case p.Standing != OrgActive:
+	case p.OrgStatus != OrgActive:
 		return ProviderPending
 	case len(p.Endpoints) == 0:
 		return ProviderUnknown

@@ -14,7 +14,7 @@ func TestWithhold(t *testing.T) {
 		Known:     true,
 		Reachable: true,
 		Status:    Active,
-		Standing:  OrgActive,
+		OrgStatus: OrgActive,
 		Endpoints: []Endpoint{{protocol, "https://vault.example/"}},
 	}
 
@@ -34,14 +34,14 @@ func TestWithhold(t *testing.T) {
 		"withdrawn":             {no, good, Withdrawn},
 		"unknown":               {nil, ProviderView{Reachable: true}, ProviderUnknown},
 		"unreachable":           {yes, with(func(p *ProviderView) { p.Reachable = false }), CountryUnreachable},
-		"pending":               {yes, with(func(p *ProviderView) { p.Standing = OrgPending }), ProviderPending},
-		"pending, not accepted": {nil, with(func(p *ProviderView) { p.Standing = OrgPending }), ProviderPending},
-		"suspended":             {yes, with(func(p *ProviderView) { p.Standing = OrgSuspended }), ProviderSuspended},
-		"revoked":               {yes, with(func(p *ProviderView) { p.Standing = OrgRevoked }), ProviderRevoked},
+		"pending":               {yes, with(func(p *ProviderView) { p.OrgStatus = OrgPending }), ProviderPending},
+		"pending, not accepted": {nil, with(func(p *ProviderView) { p.OrgStatus = OrgPending }), ProviderPending},
+		"suspended":             {yes, with(func(p *ProviderView) { p.OrgStatus = OrgSuspended }), ProviderSuspended},
+		"revoked":               {yes, with(func(p *ProviderView) { p.OrgStatus = OrgRevoked }), ProviderRevoked},
 		"deactivated":           {yes, with(func(p *ProviderView) { p.Status = Deactivated }), ProviderDeactivated},
 		"revoked, deactivated": {
 			yes,
-			with(func(p *ProviderView) { p.Status, p.Standing = Deactivated, OrgRevoked }),
+			with(func(p *ProviderView) { p.Status, p.OrgStatus = Deactivated, OrgRevoked }),
 			ProviderRevoked,
 		},
 		"no provider any more": {yes, with(func(p *ProviderView) { p.Endpoints = nil }), ProviderUnknown},

@@ -20,7 +20,7 @@ type Counted struct {
 
 // count enforces the quotas of DESIGN 6, rule 7, and adds op to the counted operations. Two acts are exempt:
 // a recover, because only a stronger key can undo it in turn, and an erase, because nothing can follow it.
-func (l *Lineage) count(op *Operation, undone []Standing, env Env) error {
+func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
 	if op.Act == Recover && !env.CountUndone {

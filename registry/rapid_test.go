@@ -360,14 +360,14 @@ func (p *randomHistory) compare(t *rapid.T) {
 		}
 
 		// An operation is marked as undone exactly if it is not on the model's stack.
-		standing := make(map[OpID]bool)
+		orgStatus := make(map[OpID]bool)
 		for _, o := range r.stack {
-			standing[o.name] = true
+			orgStatus[o.name] = true
 		}
 
 		for i, a := range p.reg.Operations(id) {
-			if a.Undone == standing[a.Operation.Name] || a.Operation.Name != r.accepted[i].name {
-				t.Fatalf("operation %d, undone %v: the model has %s standing %v", i, a.Undone, r.accepted[i].name, standing)
+			if a.Undone == orgStatus[a.Operation.Name] || a.Operation.Name != r.accepted[i].name {
+				t.Fatalf("operation %d, undone %v: the model has %s standing %v", i, a.Undone, r.accepted[i].name, orgStatus)
 			}
 		}
 	}

@@ -76,13 +76,13 @@ func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 	if err != nil {
 		named = nil
 	}
-	return r.accreditation, r.accreditation.Standing(r.InForce(), named)
+	return r.accreditation, r.accreditation.EffectiveStatus(r.InForce(), named)
 }
 
 // AccreditedUses returns the uses of the record in force that the last active status has confirmed. It is
 // empty unless both the record and its standing are active.
 func (r *Replay) AccreditedUses() []Purpose {
-	if _, standing := r.Accreditation(); standing != OrgActive || r.lineage.Status != Active {
+	if _, status := r.Accreditation(); status != OrgActive || r.lineage.Status != Active {
 		return nil
 	}
 	named, _ := r.RecordAt(r.accreditation.Seq) // an active standing rests on it

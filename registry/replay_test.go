@@ -24,8 +24,8 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 		t.Errorf("unknown record: Acceptance(id, decoys(1)[0]) = %v, want nil", reg.Acceptance(id, decoys(1)[0]))
 	}
 
-	if a, standing := reg.Accreditation(id); a != (Accreditation{}) || standing != OrgPending {
-		t.Errorf("unknown record: got accreditation %+v and standing %s, want none and pending", a, standing)
+	if a, status := reg.Accreditation(id); a != (Accreditation{}) || status != OrgPending {
+		t.Errorf("unknown record: got accreditation %+v and standing %s, want none and pending", a, status)
 	}
 }
 

@@ -88,7 +88,7 @@ var grantScenarios = map[string]scenario{
 			// The order of classes does not matter. A new use is not accredited.
 			reordered := use(&Bounds{Life: 90}, biometric, purchases)
 			s.mustApply("a", s.draft(Update, shop(s, added, reordered)))
-			s.wantStanding(OrgActive)
+			s.wantOrgStatus(OrgActive)
 			s.wantAccreditedUses(reordered)
 
 			// A use with other bounds or classes is a new use.

@@ -35,10 +35,10 @@ var organisationScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
-		s.wantStanding(OrgPending)
+		s.wantOrgStatus(OrgPending)
 
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
-		s.wantStanding(OrgActive)
+		s.wantOrgStatus(OrgActive)
 		for _, change := range []func(*Record){
 			func(r *Record) { r.LEI = "" },
 			func(r *Record) { r.Jurisdiction = "be" },
@@ -48,9 +48,9 @@ var organisationScenarios = map[string]scenario{
 			r := organisation(s, "a b", "Vault & Sons")
 			change(r)
 			s.mustApply("a", s.draft(Update, r))
-			s.wantStanding(OrgPending)
+			s.wantOrgStatus(OrgPending)
 			s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
-			s.wantStanding(OrgActive) // a status named a head with these values
+			s.wantOrgStatus(OrgActive) // a status named a head with these values
 			s.wait(time.Hour)
 		}
 
@@ -58,22 +58,22 @@ var organisationScenarios = map[string]scenario{
 		r.Endpoints[0].URL = "https://elsewhere.example/"
 		r.Keys = nil
 		s.mustApply("a", s.draft(Update, r)) // keys and endpoints are the provider's own
-		s.wantStanding(OrgActive)
+		s.wantOrgStatus(OrgActive)
 	}},
 	"valid_rename_undone": {"an organisation renamed by a thief is active again once it recovers (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		theft := s.mustApply("b", s.draft(Update, organisation(s, "b", "Thief")))
-		s.wantStanding(OrgPending)
+		s.wantOrgStatus(OrgPending)
 		s.mustApply("a", s.draftRecover(theft, organisation(s, "a b", "Vault")))
-		s.wantStanding(OrgActive)
+		s.wantOrgStatus(OrgActive)
 	}},
 	"valid_rename_while_suspended": {"suspended stays suspended, whatever the organisation changes (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
 		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
-		s.wantStanding(OrgSuspended)
+		s.wantOrgStatus(OrgSuspended)
 	}},
 	"valid_status_again": {"a known status changes nothing, also an old one after a new one (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
@@ -88,7 +88,7 @@ var organisationScenarios = map[string]scenario{
 		s.submitStatusText("", "", text, true)
 		s.wait(time.Hour)
 		s.submitStatusText("", "", text, true)
-		s.wantStanding(OrgSuspended)
+		s.wantOrgStatus(OrgSuspended)
 	}},
 	"invalid_status_signer": {"statuses are signed by an accreditation key (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
@@ -195,8 +195,8 @@ func (c StatusContent) withIat(now Millis) StatusContent {
 	return c
 }
 
-// wantStanding fails the test unless the scene's organisation has this accreditation.
-func (s *scene) wantStanding(want OrgStatus) {
+// wantOrgStatus fails the test unless the scene's organisation has this accreditation.
+func (s *scene) wantOrgStatus(want OrgStatus) {
 	s.Helper()
 	if _, got := s.reg.Accreditation(s.id); got != want {
 		s.Errorf("got standing %s, want %s", got, want)

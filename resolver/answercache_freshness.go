@@ -96,7 +96,7 @@ func (c *answerCache) servesInOutage(facts freshness.Facts) bool {
 
 // factsOf returns the facts about a cached answer, apart from those that changesOf finds.
 func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, home Registry) freshness.Facts {
-	status := cmp.Or(a.Organisation, new(wire.Standing)).Status
+	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
 	return freshness.Facts{
 		Now:        c.options.Now(),
 		Fetched:    a.fetched,

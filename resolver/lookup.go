@@ -93,7 +93,7 @@ const (
 )
 
 // isOrganisation reports whether a record is an organisation's. Only these have a standing (an accreditation status).
-func isOrganisation(record *proof.Subject) bool { return record.Standing() != "" }
+func isOrganisation(record *proof.Subject) bool { return record.OrgStatus() != "" }
 
 // resolve proves a record and the providers of its strands. If only a provider fails, it returns a partial answer together
 // with the error.

@@ -22,7 +22,7 @@ func Party(r *Result, err error) grant.Party {
 	if err == nil {
 		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses, Keyring: r.keyring()}
 		if r.Organisation != nil {
-			p.Standing = r.Organisation.Status
+			p.OrgStatus = r.Organisation.Status
 			p.Epoch = r.Organisation.Epoch
 		}
 		return p

@@ -129,7 +129,7 @@ func (f loggedAcceptance) apply(s *wire.Strand, provider *Result, abroad bool) {
 	view := registry.ProviderView{Reachable: true, Status: provider.Status, Endpoints: record.Endpoints}
 	if provider.Organisation != nil {
 		view.Known = true
-		view.Standing = provider.Organisation.Status
+		view.OrgStatus = provider.Organisation.Status
 	}
 
 	s.Withheld = registry.Withhold(accepted, view)

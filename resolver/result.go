@@ -30,9 +30,9 @@ type Result struct {
 	Updated wire.Time           `json:"updated,omitzero"`
 	FinalAt wire.Time           `json:"finalAt,omitzero"` // until then, a higher-ranked key of the record can undo the head
 
-	Record       jsontext.Value `json:"record,omitzero"`       // as signed; Keys and Endpoints read it
-	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public strands that the node returned
-	Organisation *wire.Standing `json:"organisation,omitzero"` // check its Status, since the organisation may be suspended
+	Record       jsontext.Value            `json:"record,omitzero"`       // as signed; Keys and Endpoints read it
+	Strands      []wire.Strand             `json:"strands,omitzero"`      // the public strands that the node returned
+	Organisation *wire.AccreditationStatus `json:"organisation,omitzero"` // check its Status, since the organisation may be suspended
 
 	// AccreditedUses lists the uses of data that an organisation is currently accredited for, even if Version is set.
 	// It is empty unless the organisation is active. It may also be missing from a stale result that an earlier release
@@ -141,7 +141,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 
 	if lineage.Kind == registry.Organisation {
 		status, _ := history.Accreditation()
-		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
+		r.Organisation = &wire.AccreditationStatus{Status: s.OrgStatus(), Epoch: status.Epoch, Reason: status.Reason}
 		r.AccreditedUses = cloneUses(history.AccreditedUses())
 		r.Keyring = slices.Clone(history.Keyring())
 		r.FormerEndpoint = formerEndpoint(history.Operations())

@@ -69,8 +69,8 @@ func (h *health) record(ctx context.Context) string {
 		return self.Unproved.Error()
 	case self.Record == nil:
 		return "the company's record is not active"
-	case self.Standing != registry.OrgActive:
-		return fmt.Sprintf("the company is %s: ask the registry's operator", self.Standing)
+	case self.OrgStatus != registry.OrgActive:
+		return fmt.Sprintf("the company is %s: ask the registry's operator", self.OrgStatus)
 	case self.Epoch != h.config.Epoch:
 		return fmt.Sprintf("the company has epoch %d, and the setting epoch is %d: after a sale, the new owner raises it",
 			self.Epoch, h.config.Epoch)

@@ -279,9 +279,9 @@ func (gr *Grants) assess(g *Grant) {
 	if end := g.end(); end != nil {
 		f.End = end.Event
 	}
-	standing := lifecycle.Judge(&g.grant.Content, f)
-	g.Status = standing.Status
-	g.movable = standing.Movable
+	status := lifecycle.Judge(&g.grant.Content, f)
+	g.Status = status.Status
+	g.movable = status.Movable
 	if g.Status == lifecycle.Unknown && gr.former.behind(g) {
 		g.Status = string(grant.StrandGone)
 	}

@@ -80,7 +80,7 @@ func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID)
 
 	if s.Status() == registry.Active {
 		status, _ := s.History().Accreditation()
-		p = grant.Party{Record: s.History().InForce(), Standing: s.Standing(), Epoch: status.Epoch,
+		p = grant.Party{Record: s.History().InForce(), OrgStatus: s.OrgStatus(), Epoch: status.Epoch,
 			Uses: s.History().AccreditedUses()}
 	}
 	for _, o := range s.History().Operations() {

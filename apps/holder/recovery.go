@@ -220,7 +220,7 @@ func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	return stronger
 }
 
-func changes(inv *walletdir.Inventory, able []registry.Standing) (list []Change) {
+func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list []Change) {
 	history := inv.History
 	for _, s := range able {
 		op := history.Operations()[s.Seq].Operation

@@ -213,7 +213,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 		return old, "unproved"
 	case party.Unproved != nil:
 		return nil, "unproved"
-	case party.Record == nil || party.Standing != registry.OrgActive:
+	case party.Record == nil || party.OrgStatus != registry.OrgActive:
 		return nil, "none"
 	case !party.Record.HasRole(registry.RoleRecipient) || party.Record.Domain == "":
 		return nil, "none"

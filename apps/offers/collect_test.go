@@ -131,7 +131,7 @@ func (w *fakeCountry) Prove(_ context.Context, id registry.ID) (*resolver.Result
 		ID:             id,
 		Status:         registry.Active,
 		Record:         []byte(record),
-		Organisation:   &wire.Standing{Status: standing, Epoch: 1},
+		Organisation:   &wire.AccreditationStatus{Status: standing, Epoch: 1},
 		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}},
 	}, nil
 }

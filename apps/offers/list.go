@@ -32,11 +32,11 @@ type List struct {
 // Company has the offers of one company, with its record as the host has proved it. So a wallet needs no look-up, which
 // would tell the host what she looks at.
 type Company struct {
-	ID             registry.ID        `json:"id"`
-	Record         jsontext.Value     `json:"record"` // as signed
-	Organisation   wire.Standing      `json:"organisation"`
-	AccreditedUses []registry.Purpose `json:"accreditedUses"`
-	Offers         []string           `json:"offers"` // in the order of the company's file
+	ID             registry.ID              `json:"id"`
+	Record         jsontext.Value           `json:"record"` // as signed
+	Organisation   wire.AccreditationStatus `json:"organisation"`
+	AccreditedUses []registry.Purpose       `json:"accreditedUses"`
+	Offers         []string                 `json:"offers"` // in the order of the company's file
 }
 
 // Listed is an offer of a List. It may still be forged: see Check.
@@ -66,7 +66,7 @@ func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
 		if err != nil {
 			continue
 		}
-		party := &grant.Party{Record: record, Standing: c.Organisation.Status, Epoch: c.Organisation.Epoch, Uses: c.AccreditedUses}
+		party := &grant.Party{Record: record, OrgStatus: c.Organisation.Status, Epoch: c.Organisation.Epoch, Uses: c.AccreditedUses}
 		for _, text := range c.Offers[:min(len(c.Offers), grant.MaxOffers)] {
 			if o, err := grant.ParseOffer(text); err == nil && o.Company == c.ID && now.Before(o.Expires) {
 				all = append(all, Listed{o, party})

@@ -140,7 +140,7 @@ func accreditationIn(v *state.View) *wire.Accreditation {
 	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head || v.ByTime {
 		return nil
 	}
-	return &wire.Accreditation{Status: o.Standing, Epoch: o.Epoch, Roles: o.Record.Roles}
+	return &wire.Accreditation{Status: o.OrgStatus, Epoch: o.Epoch, Roles: o.Record.Roles}
 }
 
 // withheldStrands returns nil if each public strand is a service of the document.

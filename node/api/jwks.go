@@ -60,7 +60,7 @@ func renderAccreditedSet(buffer []byte, v *state.View, role registry.Role, now r
 	}
 
 	o := v.Organisation
-	if o == nil || o.Standing != registry.OrgActive || !o.Record.HasRole(role) {
+	if o == nil || o.OrgStatus != registry.OrgActive || !o.Record.HasRole(role) {
 		v.Keys = nil
 	}
 	return renderJWKSet(buffer, v, now)

@@ -65,7 +65,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	}
 
 	if v.Organisation != nil {
-		dst = appendStanding(appendName(dst, "organisation"), v.Organisation)
+		dst = appendOrgStatus(appendName(dst, "organisation"), v.Organisation)
 	}
 	if len(v.AccreditedUses) > 0 {
 		uses, _ := json.Marshal(v.AccreditedUses) // they were read from JSON
@@ -168,10 +168,10 @@ func appendEndpoint(dst []byte, s *registry.Strand, e registry.Endpoint) []byte 
 	return append(dst, '/', '"')
 }
 
-// appendStanding writes wire.Standing, the accreditation status of an organisation.
-func appendStanding(dst []byte, o *state.OrganisationView) []byte {
+// appendOrgStatus writes wire.AccreditationStatus, the accreditation status of an organisation.
+func appendOrgStatus(dst []byte, o *state.OrganisationView) []byte {
 	dst = append(dst, `{"status":`...)
-	dst = appendString(dst, o.Standing)
+	dst = appendString(dst, o.OrgStatus)
 	dst = appendUint(dst, "epoch", o.Epoch) // rises when the organisation's legal identity changes, as by a sale
 	if o.Since != 0 {
 		dst = appendTime(dst, "since", o.Since)

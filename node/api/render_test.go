@@ -80,7 +80,7 @@ func randomView(r *rand.Rand) *state.View {
 	if r.IntN(2) == 0 {
 		v.Kind = registry.Organisation
 		v.Organisation = &state.OrganisationView{
-			Standing: []registry.OrgStatus{registry.OrgActive, registry.OrgPending}[r.IntN(2)], Epoch: r.Uint64N(3),
+			OrgStatus: []registry.OrgStatus{registry.OrgActive, registry.OrgPending}[r.IntN(2)], Epoch: r.Uint64N(3),
 			Since: []registry.Millis{0, testTime}[r.IntN(2)], Reason: word(), Record: &registry.Record{},
 		}
 		for range r.IntN(3) {
@@ -100,7 +100,7 @@ func recordOf(v *state.View) wire.Record {
 		r.FinalAt = wire.Time(v.FinalAt)
 	}
 	if o := v.Organisation; o != nil {
-		r.Organisation = &wire.Standing{Status: o.Standing, Epoch: o.Epoch, Since: wire.Time(o.Since), Reason: o.Reason}
+		r.Organisation = &wire.AccreditationStatus{Status: o.OrgStatus, Epoch: o.Epoch, Since: wire.Time(o.Since), Reason: o.Reason}
 	}
 	if v.Status != registry.Active {
 		return r
@@ -159,7 +159,7 @@ func documentOf(v *state.View, context string) wire.Document {
 		}
 	}
 
-	if o := v.Organisation; o != nil && o.Standing == registry.OrgActive {
+	if o := v.Organisation; o != nil && o.OrgStatus == registry.OrgActive {
 		for i, e := range o.Record.Endpoints {
 			d.Service = append(d.Service, wire.Service{
 				ID:       string(v.ID) + "#endpoint." + string(rune('1'+i)),
@@ -200,7 +200,7 @@ func metadataOf(v *state.View) wire.DocumentMetadata {
 	}
 
 	if o := v.Organisation; o != nil && v.Version == v.Head {
-		m.Accreditation = &wire.Accreditation{Status: o.Standing, Epoch: o.Epoch, Roles: o.Record.Roles}
+		m.Accreditation = &wire.Accreditation{Status: o.OrgStatus, Epoch: o.Epoch, Roles: o.Record.Roles}
 	}
 	withheld := wire.WithheldStrands{}
 	for _, s := range v.Strands {

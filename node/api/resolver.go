@@ -303,7 +303,7 @@ func viewOf(r *resolver.Result) *state.View {
 		v.NextUpdate = old.NextTime.Millis()
 	}
 	if o := r.Organisation; o != nil {
-		v.Organisation = &state.OrganisationView{Standing: o.Status, Epoch: o.Epoch, Reason: o.Reason, Record: rolesAndEndpoints(r)}
+		v.Organisation = &state.OrganisationView{OrgStatus: o.Status, Epoch: o.Epoch, Reason: o.Reason, Record: rolesAndEndpoints(r)}
 		v.Keys = withoutStolen(v, r.Keyring)
 	}
 

@@ -105,7 +105,7 @@ func missingPart(v *state.View, fragment, detail string) error {
 // that a provider is pending or suspended, so the endpoints of such a provider are withheld.
 func providerEndpoints(v *state.View) []registry.Endpoint {
 	o := v.Organisation
-	if o == nil || o.Record == nil || o.Standing != registry.OrgActive {
+	if o == nil || o.Record == nil || o.OrgStatus != registry.OrgActive {
 		return nil
 	}
 	return o.Record.Endpoints

@@ -12,7 +12,7 @@ import (
 // withholds reports whether searches omit a record. Lookups and bundles must still answer: a resolver would take their refusal
 // for an outage, and go on serving the record from before the suspension.
 func (s *localState) withholds(v *state.View) bool {
-	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.Standing) {
+	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false
 	}
 	return slices.ContainsFunc(s.config.Withhold, func(w wire.Withholding) bool { return w.ID == v.ID })

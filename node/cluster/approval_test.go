@@ -51,7 +51,7 @@ func (r renaming) approval() registry.Signed { return r.approvalBy(accreditation
 func (r renaming) renamed(t *testing.T, n *node) bool {
 	t.Helper()
 	v := rogue.Must(n.st.Record(r.id))
-	if v.Organisation.Standing == registry.OrgPending {
+	if v.Organisation.OrgStatus == registry.OrgPending {
 		t.Errorf("%s shows the provider as pending", n.cfg.Name)
 	}
 	return v.Head == r.update.Name

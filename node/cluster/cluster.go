@@ -236,7 +236,7 @@ func (c *Cluster) Objections() []logsigner.Objection {
 		return nil
 	}
 	defer release()
-	return c.objections.Standing()
+	return c.objections.Active()
 }
 
 // WitnessFailure returns why the named witness has failed the last request to cosign, or nil. Only the leader knows that.

@@ -76,9 +76,9 @@ func sameVersion(r *resolver.Result, replay *registry.Replay) bool {
 		return false
 	}
 
-	last, standing := replay.Accreditation()
+	last, status := replay.Accreditation()
 	o := r.Organisation
-	return o == nil || o.Status == standing && o.Reason == last.Reason
+	return o == nil || o.Status == status && o.Reason == last.Reason
 }
 
 // decisionsOf returns the decisions about an organisation, newest first, by the seq of the operation that they follow.

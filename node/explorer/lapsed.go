@@ -21,7 +21,7 @@ const lapsedCandidates = 50
 
 // hasLapsed reports whether an organisation is suspended, revoked, or under review after a change of identity. An applicant
 // has had no accreditation, so it has lost none. s may be nil.
-func hasLapsed(s *wire.Standing) bool {
+func hasLapsed(s *wire.AccreditationStatus) bool {
 	if s == nil || s.Status == registry.OrgActive {
 		return false
 	}

@@ -48,7 +48,7 @@ type listing struct {
 // lapsedRow is an organisation that has lost its accreditation.
 type lapsedRow struct {
 	*resolver.Result
-	Standing *orgStatus
+	Accreditation *orgStatus
 }
 
 // organisations shows the accredited organisations of one country.
@@ -231,14 +231,14 @@ func (e visit) scan(ctx context.Context, node *client.Client, q wire.Organisatio
 func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
 	q := resolver.Query{RecordOnly: true, Miss: func(registry.Country) error { return e.spend(rowCost) }}
 	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
-	if err == nil && (r.Head != said.Head || !sameStanding(r.Organisation, said.Organisation)) {
+	if err == nil && (r.Head != said.Head || !sameOrgStatus(r.Organisation, said.Organisation)) {
 		q.Fresh = true
 		return e.config.Resolver.Find(ctx, string(said.ID), q)
 	}
 	return r, err
 }
 
-func sameStanding(a, b *wire.Standing) bool {
+func sameOrgStatus(a, b *wire.AccreditationStatus) bool {
 	return a != nil && b != nil && a.Status == b.Status && a.Epoch == b.Epoch
 }
 

@@ -23,12 +23,12 @@ import (
 // recordPage is the content of a record's page.
 type recordPage struct {
 	*resolver.Result
-	Asked     registry.ID
-	Home      registry.Country
-	Basis     string
-	Providers map[registry.ID]string // names
-	History   *history               // nil if it cannot be proved now
-	Standing  *orgStatus             // nil unless the record is an organisation's
+	Asked         registry.ID
+	Home          registry.Country
+	Basis         string
+	Providers     map[registry.ID]string // names
+	History       *history               // nil if it cannot be proved now
+	Accreditation *orgStatus             // nil unless the record is an organisation's
 
 	// Proof hides that of Result, which also reflects the proofs of the providers in other countries.
 	Proof resolver.Proof
@@ -107,7 +107,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	}
 
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
-	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Standing: statusOf(r), Proof: r.Proof}
+	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Accreditation: statusOf(r), Proof: r.Proof}
 	if own, ok := r.Proofs[r.ID]; ok {
 		content.Proof = own
 	}

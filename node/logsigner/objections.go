@@ -132,9 +132,9 @@ func (s *Objections) Of(origin string) []Objection {
 	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
 }
 
-// Standing returns the objections that forbid signing a log. It considers the stored objections and the ones just
+// Active returns the objections that forbid signing a log. It considers the stored objections and the ones just
 // received from witnesses, which it does not store.
-func (s *Objections) Standing(origin string, received ...Objection) []Objection {
+func (s *Objections) Active(origin string, received ...Objection) []Objection {
 	all := s.Of(origin)
 	for _, o := range received {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {

@@ -25,10 +25,10 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	proved.Proved = true
 
 	for _, step := range []struct {
-		name         string
-		do           func(*Objections) error
-		wantErr      error
-		wantStanding int
+		name       string
+		do         func(*Objections) error
+		wantErr    error
+		wantActive int
 	}{
 		{"nothing to overrule", func(s *Objections) error { return s.Overrule("log", "w") }, registry.NotFound, 0},
 		{"a claim", func(s *Objections) error { return s.Add(claim, claim) }, nil, 1},
@@ -39,9 +39,9 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 		{"a proof stays", func(s *Objections) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
 	} {
 		err := step.do(n.OpenObjections())
-		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Standing("log")) != step.wantStanding || len(s.Standing("other")) > 0 {
+		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Active("log")) != step.wantActive || len(s.Active("other")) > 0 {
 			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log",
-				step.name, err, s.Standing("log"), step.wantErr, step.wantStanding)
+				step.name, err, s.Active("log"), step.wantErr, step.wantActive)
 		}
 	}
 }

@@ -31,11 +31,11 @@ func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 		if err != nil {
 			return outcome{}, err
 		}
-		standing := in.issuer.Standing
+		status := in.issuer.OrgStatus
 		return validateAcceptanceBy(in, acc, acceptingProvider{
 			lineage: in.issuer.lineage,
 			record:  record,
-			revoked: standing != nil && standing.Standing == registry.OrgRevoked,
+			revoked: status != nil && status.Effective == registry.OrgRevoked,
 			keyring: func() (registry.Keyring, error) { return in.keyring(acc.Iss) },
 		})
 	}

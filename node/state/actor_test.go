@@ -325,8 +325,8 @@ func (a *actor) sendStatus(o *org) {
 		a.rt.Fatalf("status: %v, want %v", err, want)
 	}
 	if err == nil {
-		r.acc, r.standing = next, next.Status
-		a.m.appendEntry(standingEntries[st], a.now)
+		r.acc, r.orgStatus = next, next.Status
+		a.m.appendEntry(orgStatusEntries[st], a.now)
 		a.m.sweep(at)
 	}
 }

@@ -221,41 +221,41 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 
 // An organisation's standing follows the registry's status statements and its own changes of name. Each change is
 // journaled.
-func TestStandingOfOrganisations(t *testing.T) {
+func TestOrgStatusOfOrganisations(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.store.NextPosition()
 	o := fx.createOrganisation("Vault")
 
-	wantStanding := func(want registry.OrgStatus) {
+	wantOrgStatus := func(want registry.OrgStatus) {
 		t.Helper()
-		if got := fx.record(o.id).Organisation.Standing; got != want {
+		if got := fx.record(o.id).Organisation.OrgStatus; got != want {
 			t.Fatalf("standing %s, want %s", got, want)
 		}
 	}
 
-	wantStanding(registry.OrgPending)
+	wantOrgStatus(registry.OrgPending)
 	accredited := fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgActive, 1))
-	wantStanding(registry.OrgActive)
+	wantOrgStatus(registry.OrgActive)
 
 	// A new name makes the organisation pending. Undoing the change makes it active again.
 	fx.now += 1000
 	o.name = "Fault"
 	renamed := fx.signOp(&o.person, registry.Update, secondKey, noUndo, o.orgRecord())
 	fx.mustApply(&o.person, renamed)
-	wantStanding(registry.OrgPending)
+	wantOrgStatus(registry.OrgPending)
 
 	o.name = "Vault"
 	fx.now += 1000
 	fx.mustRecover(&o.person, firstKey, renamed.Name, o.orgRecord())
-	wantStanding(registry.OrgActive)
+	wantOrgStatus(registry.OrgActive)
 
 	// A status cannot name the undone operation, and a revocation is final.
 	fx.now += 1000
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, renamed.Name, registry.OrgActive, 1)))
 
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgRevoked, 2))
-	wantStanding(registry.OrgRevoked)
+	wantOrgStatus(registry.OrgRevoked)
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, o.head, registry.OrgActive, 2)))
 
 	// In the journal, operations and changes of standing are numbered separately.
@@ -266,19 +266,19 @@ func TestStandingOfOrganisations(t *testing.T) {
 	seqs := map[bool]uint64{}
 	for _, e := range entries {
 		got = append(got, e.Type)
-		isStanding := e.Type >= registry.EntryActive && e.Type <= registry.EntryPending
+		isOrgStatus := e.Type >= registry.EntryActive && e.Type <= registry.EntryPending
 		switch {
 		case e.ID != o.id:
 			t.Errorf("entry %d: ID = %v, want %v", e.Position, e.ID, o.id)
 		case e.Subject != o.id.Subject():
 			t.Errorf("entry %d: Subject = %v, want %v", e.Position, e.Subject, o.id.Subject())
-		case e.Seq != seqs[isStanding]:
-			t.Errorf("entry %d: Seq = %v, want %v", e.Position, e.Seq, seqs[isStanding])
+		case e.Seq != seqs[isOrgStatus]:
+			t.Errorf("entry %d: Seq = %v, want %v", e.Position, e.Seq, seqs[isOrgStatus])
 		case len(e.Object) == 0:
 			t.Errorf("entry %d: len(Object) is not set", e.Position)
 		}
 
-		seqs[isStanding]++
+		seqs[isOrgStatus]++
 	}
 
 	want := []registry.EntryType{

@@ -173,7 +173,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 			return err
 		}
 		return unknownEntries("from", q.From, 0)
-	case opening.Standing.Record() == merkle.Erased: // the map alone proves the erasure
+	case opening.Status.Record() == merkle.Erased: // the map alone proves the erasure
 		return nil
 	}
 
@@ -212,7 +212,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 		}
 	}
 
-	deactivated := opening.Standing.Record() == merkle.Deactivated && q.Version == ""
+	deactivated := opening.Status.Record() == merkle.Deactivated && q.Version == ""
 	if rec.lineage.Kind != registry.Passport || deactivated {
 		return nil
 	}

@@ -8,9 +8,9 @@ import (
 )
 
 // historyCursor iterates over the entries of a record in journal order. It counts the leaves that it has passed.
-type historyCursor struct{ operations, standings uint64 }
+type historyCursor struct{ operations, orgStatuses uint64 }
 
-func (w *historyCursor) leaves() uint64 { return w.operations + w.standings }
+func (w *historyCursor) leaves() uint64 { return w.operations + w.orgStatuses }
 
 // seek returns the cursor after the first from leaves of a record.
 //
@@ -22,7 +22,7 @@ func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
 		return historyCursor{operations: from}, nil
 	}
 
-	end := historyCursor{rec.lineage.Seq + 1, rec.Standing.Count}
+	end := historyCursor{rec.lineage.Seq + 1, rec.OrgStatus.Count}
 	if from > end.leaves()/2 {
 		w = end
 		for err == nil && w.leaves() > from {
@@ -51,14 +51,14 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 		}
 	}
 
-	if rec.Standing != nil {
+	if rec.OrgStatus != nil {
 		var status statementRow
-		found, err := p.view(rec.ref.status(w.standings), func(v []byte) error { return decodeRow(v, &status) })
+		found, err := p.view(rec.ref.status(w.orgStatuses), func(v []byte) error { return decodeRow(v, &status) })
 		if err != nil {
 			return e, err
 		}
 		if found && (op == nil || status.Position < op.Position) {
-			w.standings++
+			w.orgStatuses++
 			return p.entry(status.Position, status.Message.message().Compact())
 		}
 	}
@@ -70,12 +70,12 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 	w.operations++
 
 	e, err = p.entry(op.Position, op.Message.message().Compact())
-	if err != nil || rec.Standing == nil {
+	if err != nil || rec.OrgStatus == nil {
 		return e, err
 	}
-	e.Standing, err = p.secondLeaf(rec, seq, op)
-	if e.Standing != nil {
-		w.standings++
+	e.OrgStatus, err = p.secondLeaf(rec, seq, op)
+	if e.OrgStatus != nil {
+		w.orgStatuses++
 	}
 	return e, err
 }
@@ -88,12 +88,12 @@ func (w *historyCursor) back(p *prover, rec *record) error {
 	}
 
 	var status statementRow
-	found, err := p.view(rec.ref.status(w.standings-1), func(v []byte) error { return decodeRow(v, &status) })
+	found, err := p.view(rec.ref.status(w.orgStatuses-1), func(v []byte) error { return decodeRow(v, &status) })
 	if err != nil {
 		return err
 	}
 	if found && status.Position > op.Position {
-		w.standings--
+		w.orgStatuses--
 		return p.step()
 	}
 
@@ -103,7 +103,7 @@ func (w *historyCursor) back(p *prover, rec *record) error {
 		return err
 	}
 	if salt != nil {
-		w.standings--
+		w.orgStatuses--
 	}
 	return p.step()
 }

@@ -128,8 +128,8 @@ func (a *actor) publishAndProve() {
 		if s.Status() != v.Status || v.Status != registry.Erased && s.History().Lineage().Head != v.Head {
 			a.rt.Fatalf("%s is proved to be %s: the state says %s, with the head %s", id, s.Status(), v.Status, v.Head)
 		}
-		if v.Organisation != nil && s.Standing() != v.Organisation.Standing {
-			a.rt.Fatalf("%s is proved to be %s: the state says %s", id, s.Standing(), v.Organisation.Standing)
+		if v.Organisation != nil && s.OrgStatus() != v.Organisation.OrgStatus {
+			a.rt.Fatalf("%s is proved to be %s: the state says %s", id, s.OrgStatus(), v.Organisation.OrgStatus)
 		}
 
 		same := func(p proof.Strand, v StrandView) bool { return p.Digest == v.Digest && p.Withheld == v.Withheld }
@@ -412,7 +412,7 @@ func TestOrganisationBundleFromEachEntry(t *testing.T) {
 		}
 
 		from++
-		if e.Standing != nil {
+		if e.OrgStatus != nil {
 			_, err := fx.bundle(vault.id, proof.Query{From: from})
 			fx.wantRefused(registry.Conflict, err)
 			from++
@@ -461,7 +461,7 @@ func TestStrandsInBundles(t *testing.T) {
 	b, err := fx.store.Log().SubjectBundle(t.Context(), subject)
 	must(t, err)
 	if o, err := merkle.CheckSubject(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil ||
-		merkle.Type(o.Standing) != merkle.TypeAccepted {
+		merkle.Type(o.Status) != merkle.TypeAccepted {
 		t.Errorf("granted strand: got %+v, %v, want it accepted", o, err)
 	}
 

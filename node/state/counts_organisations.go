@@ -103,7 +103,7 @@ func (c *organisationCounter) list(db pebble.Reader) error {
 	c.status = make(map[ref]string)
 	c.waiting = make(map[ref]registry.Millis)
 	c.totals = map[string]int64{string(registry.Deactivated): 0}
-	for status := range standingEntries {
+	for status := range orgStatusEntries {
 		c.totals[string(status)] = 0
 	}
 	return nil
@@ -115,7 +115,7 @@ func (c *organisationCounter) count(r reader, of ref) error {
 	if err != nil {
 		return err
 	}
-	if org == nil || org.Standing == nil {
+	if org == nil || org.OrgStatus == nil {
 		return fmt.Errorf("the database is inconsistent: the index lists the organisation %s, but its row is missing", of.id())
 	}
 	since, err := waitingSince(r, org)
@@ -123,7 +123,7 @@ func (c *organisationCounter) count(r reader, of ref) error {
 		return err
 	}
 
-	status := strings.Clone(string(org.Standing.Standing)) // the decoded string would keep its whole row in memory
+	status := strings.Clone(string(org.OrgStatus.Effective)) // the decoded string would keep its whole row in memory
 	if org.lineage.Status != registry.Active {
 		status = string(registry.Deactivated)
 	}
@@ -152,15 +152,15 @@ func (c *organisationCounter) publish() {
 
 // waitingSince returns since when an organisation waits for the operator, as dcann org queue shows it, or 0 if it does not.
 func waitingSince(r reader, org *record) (registry.Millis, error) {
-	standing := org.Standing
+	status := org.OrgStatus
 	switch {
 	case org.lineage.Status != registry.Active:
 		return 0, nil
-	case standing.Standing == registry.OrgPending:
-		return standing.Since, nil
-	case decline.Reapplied(standing.Standing, standing.Reason, org.lineage.Seq):
+	case status.Effective == registry.OrgPending:
+		return status.Since, nil
+	case decline.Reapplied(status.Effective, status.Reason, org.lineage.Seq):
 		return org.lineage.Updated, nil
-	case standing.Standing != registry.OrgActive, standing.Seq == org.lineage.RecordSeq:
+	case status.Effective != registry.OrgActive, status.Seq == org.lineage.RecordSeq:
 		return 0, nil
 	}
 
@@ -168,7 +168,7 @@ func waitingSince(r reader, org *record) (registry.Millis, error) {
 	if err != nil {
 		return 0, err
 	}
-	accredited, err := recordAt(r, org, standing.Seq)
+	accredited, err := recordAt(r, org, status.Seq)
 	if err != nil {
 		return 0, err
 	}

@@ -34,7 +34,7 @@ func checkCounts(t failer, s *Store) Counts {
 		case rec.lineage.Kind == registry.Passport:
 			passports[rec.lineage.Status]++
 		case rec.lineage.Status == registry.Active:
-			organisations[string(rec.Standing.Standing)]++
+			organisations[string(rec.OrgStatus.Effective)]++
 		default:
 			organisations["deactivated"]++
 		}

@@ -160,7 +160,7 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 		lineage:    history.Lineage(),
 		record:     history.InForce(),
 		ring:       history.Keyring(),
-		standing:   s.Standing(),
+		orgStatus:  s.OrgStatus(),
 		checkpoint: o.answer.Checkpoint,
 		trust:      o.trust,
 	})
@@ -203,7 +203,7 @@ func checkProvedAcceptance(in inputs, acc *registry.Acceptance, provider *proved
 	out, err := validateAcceptanceBy(in, acc, acceptingProvider{
 		lineage: provider.lineage,
 		record:  provider.record,
-		revoked: provider.standing == registry.OrgRevoked,
+		revoked: provider.orgStatus == registry.OrgRevoked,
 		keyring: func() (registry.Keyring, error) { return provider.ring, nil },
 	})
 

@@ -12,7 +12,7 @@ type provedProvider struct {
 	lineage    *registry.Lineage
 	record     *registry.Record
 	ring       registry.Keyring
-	standing   registry.OrgStatus
+	orgStatus  registry.OrgStatus
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust // with which the bundle was verified
 }

@@ -76,7 +76,7 @@ func (p *player) submit(now registry.Millis, c Proposal, known *Result, err erro
 
 func (p *player) isRevoked(id registry.ID) bool {
 	v, err := p.s.Record(id)
-	return err == nil && v.Organisation != nil && v.Organisation.Standing == registry.OrgRevoked
+	return err == nil && v.Organisation != nil && v.Organisation.OrgStatus == registry.OrgRevoked
 }
 
 // step parses, checks and submits the text of one step.
@@ -254,8 +254,8 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 		if v.Status != want.Status || v.Head != want.Head || v.Seq != want.Seq || v.FinalAt != want.FinalAt {
 			t.Errorf("%s ends as %s, %s, %d, final at %d, want %+v", want.ID, v.Status, v.Head, v.Seq, v.FinalAt, want)
 		}
-		if want.Standing != "" && (v.Organisation.Standing != want.Standing || v.Organisation.Epoch != want.Epoch) {
-			t.Errorf("got standing %s and epoch %d, want %+v", v.Organisation.Standing, v.Organisation.Epoch, want)
+		if want.Standing != "" && (v.Organisation.OrgStatus != want.Standing || v.Organisation.Epoch != want.Epoch) {
+			t.Errorf("got standing %s and epoch %d, want %+v", v.Organisation.OrgStatus, v.Organisation.Epoch, want)
 		}
 		if !reflect.DeepEqual(v.AccreditedUses, want.Accredited) {
 			t.Errorf("accredited uses %+v, want %+v", v.AccreditedUses, want.Accredited)

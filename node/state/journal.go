@@ -20,8 +20,8 @@ var actEntries = map[registry.Act]registry.EntryType{
 	registry.Deactivate: registry.EntryDeactivate, registry.Erase: registry.EntryErase, registry.Transfer: registry.EntryTransfer,
 }
 
-// standingEntries maps an organisation's new standing (its accreditation status) to the type of its journal entry.
-var standingEntries = map[registry.OrgStatus]registry.EntryType{
+// orgStatusEntries maps an organisation's new standing (its accreditation status) to the type of its journal entry.
+var orgStatusEntries = map[registry.OrgStatus]registry.EntryType{
 	registry.OrgActive: registry.EntryActive, registry.OrgSuspended: registry.EntrySuspended,
 	registry.OrgRevoked: registry.EntryRevoked, registry.OrgPending: registry.EntryPending,
 }

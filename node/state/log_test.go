@@ -302,7 +302,7 @@ func TestEveryEntryTypeHasProducer(t *testing.T) {
 		made = append(made, typ)
 	}
 
-	for _, typ := range standingEntries {
+	for _, typ := range orgStatusEntries {
 		made = append(made, typ)
 	}
 

@@ -28,7 +28,7 @@ type modelRecord struct {
 	until     map[registry.Digest]registry.Millis     // until when it is held, unless it is in force
 	strands   map[registry.Digest]*registry.AcceptanceState
 	acc       registry.Accreditation
-	standing  registry.OrgStatus
+	orgStatus registry.OrgStatus
 }
 
 func (r *modelRecord) record(seq uint64) *registry.Record { return r.ops[seq].Record }
@@ -111,7 +111,7 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 	if op.Record != nil {
 		m.retainDisclosures(r, op)
 		if op.Record.Kind == registry.Organisation {
-			m.updateStanding(r)
+			m.updateOrgStatus(r)
 		}
 	}
 	return false, nil
@@ -154,9 +154,9 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 
 // canUndo reports whether the base of the first operation in stack has a key that outranks all signers in
 // stack.
-func (m *model) canUndo(r *modelRecord, stack []registry.Standing) bool {
+func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) bool {
 	base := r.record(stack[0].Base)
-	return !slices.ContainsFunc(stack, func(s registry.Standing) bool { return base.Rank(s.Signer) == 0 })
+	return !slices.ContainsFunc(stack, func(s registry.EffectiveOperation) bool { return base.Rank(s.Signer) == 0 })
 }
 
 // expired reports whether nothing can bring d back any more.
@@ -165,15 +165,15 @@ func (r *modelRecord) expired(d registry.Digest, now registry.Millis) bool {
 	return kept && until < now
 }
 
-// updateStanding recomputes an organisation's standing, and journals it if it has changed.
-func (m *model) updateStanding(r *modelRecord) {
+// updateOrgStatus recomputes an organisation's standing, and journals it if it has changed.
+func (m *model) updateOrgStatus(r *modelRecord) {
 	var named *registry.Record
 	if r.acc.Status == registry.OrgActive {
 		named = r.record(r.acc.Seq)
 	}
-	if st := r.acc.Standing(r.inForce(), named); st != r.standing {
-		r.standing = st
-		m.entries = append(m.entries, standingEntries[st]) // in the same Raft entry, so at the same time
+	if st := r.acc.EffectiveStatus(r.inForce(), named); st != r.orgStatus {
+		r.orgStatus = st
+		m.entries = append(m.entries, orgStatusEntries[st]) // in the same Raft entry, so at the same time
 	}
 }
 
@@ -213,8 +213,8 @@ func (m *model) compare(t failer, s *Store) {
 		}
 
 		m.compareStrands(t, r, v)
-		if o := v.Organisation; o != nil && (o.Standing != r.standing || o.Epoch != r.acc.Epoch) {
-			t.Fatalf("%s: standing %s, want %s", id, o.Standing, r.standing)
+		if o := v.Organisation; o != nil && (o.OrgStatus != r.orgStatus || o.Epoch != r.acc.Epoch) {
+			t.Fatalf("%s: standing %s, want %s", id, o.OrgStatus, r.orgStatus)
 		}
 
 		m.compareHistory(t, s, id, r)
@@ -243,8 +243,8 @@ func (m *model) compare(t failer, s *Store) {
 func compareSeals(t failer, entries []JournalEntry) {
 	t.Helper()
 	type counted struct {
-		subject  registry.SubjectKey
-		standing bool
+		subject   registry.SubjectKey
+		orgStatus bool
 	}
 
 	seqs := make(map[counted]uint64)

@@ -109,7 +109,7 @@ func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) err
 }
 
 // markUndone sets Undone in the rows of the operations that a recovery has undone.
-func (a *applier) markUndone(before *record, undone []registry.Standing) error {
+func (a *applier) markUndone(before *record, undone []registry.EffectiveOperation) error {
 	for _, s := range undone {
 		row, err := operationAt(a.w, before, s.Seq)
 		if err != nil {

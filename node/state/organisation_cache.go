@@ -85,7 +85,7 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 		}
 		o.Known = true
 		o.Status = rec.lineage.Status
-		o.Standing = rec.Standing.Standing
+		o.OrgStatus = rec.OrgStatus.Effective
 		o.Endpoints = r.Endpoints
 		o.record = &registry.Record{Name: r.Name, Domain: r.Domain, LEI: r.LEI, Roles: r.Roles} // small parts
 		place.Store(o)

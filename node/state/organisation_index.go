@@ -13,20 +13,20 @@ import "github.com/dcann/dcann/registry"
 // If the operation changes the standing, it appends a second journal entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
-	standing := standingRow{}
+	status := orgStatusRow{}
 	var old *registry.Record
 	if valid.before != nil {
-		standing = *valid.before.Standing
+		status = *valid.before.OrgStatus
 		var err error
 		old, err = valid.before.inForce()
 		if err != nil {
 			return err
 		}
 	}
-	next.Standing = &standing
+	next.OrgStatus = &status
 
 	// If the organisation is accredited, load the version of its record that the operator accredited.
-	acc := standing.accreditation()
+	acc := status.accreditation()
 	var accredited *registry.Record
 	if acc.Status == registry.OrgActive {
 		var err error
@@ -37,13 +37,13 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	}
 
 	// Journal a change of standing. nth is 1 because the operation itself was this command's first entry.
-	if derived := acc.Standing(op.Record, accredited); derived != standing.Standing {
-		next.Position, standing.Since = a.appendEntry(entrySpec{
-			typ: standingEntries[derived], seq: standing.Count, message: op.Message(), nth: 1,
+	if derived := acc.EffectiveStatus(op.Record, accredited); derived != status.Effective {
+		next.Position, status.Since = a.appendEntry(entrySpec{
+			typ: orgStatusEntries[derived], seq: status.Count, message: op.Message(), nth: 1,
 			object: &objectRef{ref: next.ref, seq: op.Seq},
 		})
-		standing.Standing = derived
-		standing.Count++
+		status.Effective = derived
+		status.Count++
 	}
 
 	return a.index(next.ref, old, op.Record)

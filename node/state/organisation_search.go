@@ -127,7 +127,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 		if err != nil {
 			return nil, err
 		}
-		if cached.record != nil && !q.selects(cached.Status, cached.Standing, cached.record) {
+		if cached.record != nil && !q.selects(cached.Status, cached.OrgStatus, cached.record) {
 			return nil, nil
 		}
 	}
@@ -142,7 +142,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 	}
 
 	v, err := s.view(rec, stamp)
-	if err != nil || !q.selects(v.Status, v.Organisation.Standing, v.Organisation.Record) {
+	if err != nil || !q.selects(v.Status, v.Organisation.OrgStatus, v.Organisation.Record) {
 		return nil, err
 	}
 	return v, nil
@@ -150,11 +150,11 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 
 // selects reports whether an organisation matches all filters of q. status says whether its record is active or
 // deactivated. standing is its accreditation status, which q.Status filters.
-func (q *OrganisationQuery) selects(status registry.Status, standing registry.OrgStatus, r *registry.Record) bool {
+func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active && !q.IncludeDeactivated:
 		return false
-	case q.Status != "" && standing != q.Status:
+	case q.Status != "" && orgStatus != q.Status:
 		return false
 	case q.Role != "" && !slices.Contains(r.Roles, q.Role):
 		return false

@@ -99,16 +99,16 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 	}
 
 	for _, s := range row.Stack {
-		standing := registry.Standing{Seq: s.Seq, Time: s.Time, Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
-		standing.Op, err = opIDOf(s.Op)
+		status := registry.EffectiveOperation{Seq: s.Seq, Time: s.Time, Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
+		status.Op, err = opIDOf(s.Op)
 		if err != nil {
 			return nil, err
 		}
-		standing.Act, err = ofCode(actCodes, s.Act)
+		status.Act, err = ofCode(actCodes, s.Act)
 		if err != nil {
 			return nil, err
 		}
-		l.Stack = append(l.Stack, standing)
+		l.Stack = append(l.Stack, status)
 	}
 
 	for _, c := range row.Recent {
@@ -177,7 +177,7 @@ func (rec *record) check() error {
 		return nil
 	case rec.Op == nil:
 		return fmt.Errorf("the stored record is damaged: it has no operation")
-	case (l.Kind == registry.Organisation) != (rec.Standing != nil):
+	case (l.Kind == registry.Organisation) != (rec.OrgStatus != nil):
 		return fmt.Errorf("the stored record is damaged: the accreditation data does not match the record's kind, %s", l.Kind)
 	case rec.Op.Record[1] == 0: // the end offset of the record's JSON in the payload
 		return fmt.Errorf("the stored record is damaged: its content is missing from its current operation")
@@ -321,12 +321,12 @@ func newAcceptedRow(s registry.AcceptanceState) *acceptedRow {
 	return &acceptedRow{Accepted: s.Accepted, Iat: s.Iat, Time: s.Time, Count: s.Count}
 }
 
-func (s *standingRow) accreditation() registry.Accreditation {
+func (s *orgStatusRow) accreditation() registry.Accreditation {
 	return registry.Accreditation{Status: s.Status, Epoch: s.Epoch, Iat: s.Iat, Reason: s.Reason, Seq: s.Seq}
 }
 
 // accredit stores a in the row. It is the inverse of accreditation.
-func (s *standingRow) accredit(a registry.Accreditation) {
+func (s *orgStatusRow) accredit(a registry.Accreditation) {
 	s.Status = a.Status
 	s.Epoch = a.Epoch
 	s.Iat = a.Iat

@@ -22,9 +22,9 @@ import (
 // retention computes when disclosures expire, as of one operation that is being applied.
 type retention struct {
 	a       *applier
-	before  *record                      // the record before the operation
-	next    []registry.Standing          // the operations that are undoable after it
-	records map[uint64][]registry.Digest // cache: the strand digests of each base, by seq
+	before  *record                       // the record before the operation
+	next    []registry.EffectiveOperation // the operations that are undoable after it
+	records map[uint64][]registry.Digest  // cache: the strand digests of each base, by seq
 }
 
 func (a *applier) newRetention(valid validatedOp) *retention {
@@ -52,10 +52,10 @@ func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 // noLongerUndoable returns the operations that were undoable before the current one and are not afterwards. There are
 // three causes: a recovery undid them, their window has ended, or the holder's strongest key has since signed an
 // operation, which no key can overrule.
-func (ret *retention) noLongerUndoable() (ended []registry.Standing) {
+func (ret *retention) noLongerUndoable() (ended []registry.EffectiveOperation) {
 	before := ret.before.lineage
 	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
-		still := slices.ContainsFunc(ret.next, func(n registry.Standing) bool { return n.Op == s.Op })
+		still := slices.ContainsFunc(ret.next, func(n registry.EffectiveOperation) bool { return n.Op == s.Op })
 		if !still {
 			ended = append(ended, s)
 		}

@@ -26,15 +26,15 @@ const maxRow = 4 << 20
 // recordRow is a row of spaceRecord. A lookup needs only this row and the rows of the organisations that it names. The
 // tombstone of an erased or purged record has only Lineage and Position.
 type recordRow struct {
-	_        struct{} `cbor:",toarray"`
-	Lineage  lineageRow
-	Position uint64 // position in the journal (the change feed) of the record's last public change
-	Rotation []jws.Multikey
-	Keys     []keyRow
-	Op       *operationRow // the signed change that contains the record in force; its number is Lineage.RecordSeq
-	Strands  []strandRow   // the parts of a passport's data whose description is stored, in the order of their digests
-	Kept     uint64        // number of strandRows that are stored only for older versions, in spaceDisclosure
-	Standing *standingRow  // nil for a passport
+	_         struct{} `cbor:",toarray"`
+	Lineage   lineageRow
+	Position  uint64 // position in the journal (the change feed) of the record's last public change
+	Rotation  []jws.Multikey
+	Keys      []keyRow
+	Op        *operationRow // the signed change that contains the record in force; its number is Lineage.RecordSeq
+	Strands   []strandRow   // the parts of a passport's data whose description is stored, in the order of their digests
+	Kept      uint64        // number of strandRows that are stored only for older versions, in spaceDisclosure
+	OrgStatus *orgStatusRow // nil for a passport
 }
 
 // lineageRow is a stored registry.Lineage: what the rules need to know about a record's past. That past is a list of signed
@@ -70,7 +70,7 @@ type lineageMove struct {
 	Closed, Arrived registry.Millis
 }
 
-// stackRow is a stored registry.Standing: an operation that is in effect, but that the owner might still undo.
+// stackRow is a stored registry.EffectiveOperation: an operation that is in effect, but that the owner might still undo.
 type stackRow struct {
 	_      struct{} `cbor:",toarray"`
 	Op     []byte
@@ -157,17 +157,17 @@ type keptRow struct {
 	Until  registry.Millis
 }
 
-// standingRow is the accreditation of an organisation, and its standing (the effective status) derived from that.
-type standingRow struct {
-	_        struct{}           `cbor:",toarray"`
-	Status   registry.OrgStatus // of the statement in force; empty if there is none
-	Epoch    uint64
-	Iat      int64
-	Reason   string
-	Seq      uint64             // the operation that the last active status accredited
-	Standing registry.OrgStatus // derived from Status and the record in force
-	Since    registry.Millis    // when Standing began
-	Count    uint64             // number of journal entries about the standing
+// orgStatusRow is the accreditation of an organisation, and its standing (the effective status) derived from that.
+type orgStatusRow struct {
+	_         struct{}           `cbor:",toarray"`
+	Status    registry.OrgStatus // of the statement in force; empty if there is none
+	Epoch     uint64
+	Iat       int64
+	Reason    string
+	Seq       uint64             // the operation that the last active status accredited
+	Effective registry.OrgStatus // derived from Status and the record in force
+	Since     registry.Millis    // when Standing began
+	Count     uint64             // number of journal entries about the standing
 }
 
 // statementRow is an accepted status or acceptance, or a policy that has a journal entry.

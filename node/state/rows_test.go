@@ -83,7 +83,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 
 	var acc registry.Accreditation
 	fill(t, reflect.ValueOf(&acc).Elem(), &n)
-	var st standingRow
+	var st orgStatusRow
 	st.accredit(acc)
 	if got := st.accreditation(); got != acc {
 		t.Errorf("accreditation %+v, want %+v", got, acc)

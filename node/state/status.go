@@ -28,7 +28,7 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	var acc registry.Accreditation
 	var storeErr error // set by env.Named, so that a failure of the store is not reported as a rejection
 	if org != nil && org.lineage.Kind == registry.Organisation {
-		acc = org.Standing.accreditation()
+		acc = org.OrgStatus.accreditation()
 		env.Lineage = org.lineage
 		env.InForce, err = org.inForce()
 		if err != nil {
@@ -95,23 +95,23 @@ func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Rec
 
 // applyStatus stores a valid status statement and updates the organisation's row. next is its new accreditation.
 func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next registry.Accreditation) (Result, error) {
-	row := org.Standing
+	row := org.OrgStatus
 	count := row.Count
 	res, err := a.addStatement(&st.Statement, org.ref, org.ref.status(count), entrySpec{
-		typ: standingEntries[next.Status], seq: count, object: &objectRef{ref: org.ref, statement: true, seq: count},
+		typ: orgStatusEntries[next.Status], seq: count, object: &objectRef{ref: org.ref, statement: true, seq: count},
 	})
 	if err != nil {
 		return res, err
 	}
 
-	if row.Standing != next.Status {
+	if row.Effective != next.Status {
 		row.Since = a.now
 	}
 	row.accredit(next)
 
 	// The standing equals the statement's status. That holds for active too, because Accreditation.Check has verified
 	// that the accredited version matches the record in force.
-	row.Standing = next.Status
+	row.Effective = next.Status
 	row.Count = count + 1
 
 	org.Position = res.Position

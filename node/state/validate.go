@@ -81,7 +81,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 // could only mislead. A recovery may return to the identity from before the operations that it undoes.
 func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
 	org := valid.before
-	if org == nil || org.Standing == nil || org.Standing.Status != registry.OrgRevoked {
+	if org == nil || org.OrgStatus == nil || org.OrgStatus.Status != registry.OrgRevoked {
 		return nil
 	}
 	next := valid.Operation().Record

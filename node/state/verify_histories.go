@@ -159,8 +159,8 @@ func (rec *record) hasSignedChanges() bool {
 		return false
 	case rec.lineage.Seq > 0:
 		return true
-	case rec.Standing != nil:
-		return rec.Standing.accreditation().Epoch > 0
+	case rec.OrgStatus != nil:
+		return rec.OrgStatus.accreditation().Epoch > 0
 	}
 	return slices.ContainsFunc(rec.Strands, func(s strandRow) bool { return s.Accepted != nil })
 }

@@ -84,11 +84,11 @@ type StrandView struct {
 // OrganisationView has an organisation's current standing (its accreditation status), and its Record at the version of
 // the view.
 type OrganisationView struct {
-	Standing registry.OrgStatus
-	Epoch    uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
-	Since    registry.Millis // when Standing began
-	Reason   string
-	Record   *registry.Record
+	OrgStatus registry.OrgStatus
+	Epoch     uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
+	Since     registry.Millis // when Standing began
+	Reason    string
+	Record    *registry.Record
 }
 
 // Record returns the current version of a record. It reads one row, and one more for each provider that is not cached.
@@ -166,14 +166,14 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", rec.id, err)
 	}
-	st := rec.Standing
+	st := rec.OrgStatus
 	v.Organisation = &OrganisationView{
-		Standing: st.Standing, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
+		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
 	// Only an active organisation has accredited uses, and only among the uses that its current version declares. If row is
 	// that version and declares none, the reads below can be skipped. An older row says nothing about the current uses.
-	active := st.Standing == registry.OrgActive && rec.lineage.Status == registry.Active
+	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
 		return nil

@@ -57,8 +57,8 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 // judgeRecord checks what leaves show of DESIGN 6.
 func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
-	status := o.Standing.Record()
-	standing := o.Standing.Organisation()
+	status := o.Status.Record()
+	orgStatus := o.Status.Organisation()
 
 	switch {
 	case status == merkle.Erased:
@@ -68,16 +68,16 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	case n.leaving && t != merkle.TypeRecover:
 		return errors.New("the log entry follows a transfer of the passport to another country: " +
 			"only a recovery or the entry that marks the passport as moved may follow")
-	case t == merkle.TypeTransfer && standing != 0:
+	case t == merkle.TypeTransfer && orgStatus != 0:
 		return errors.New("the log entry transfers an organisation to another country, but only passports can move")
 	case (t == merkle.TypeCreate) != (o.Count == 0):
 		return fmt.Errorf("the log entry is out of order: it follows %d earlier entries of its record, "+
 			"but a 'create' entry must come first, and only once", o.Count)
-	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
+	case t >= merkle.TypeActive && t != merkle.TypeRevoked && orgStatus == merkle.OrgRevoked:
 		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
 		return checkSeq(l, o.Count-uint64(n.next)) // standings are counted apart from operations
-	case t == merkle.TypeErase && standing != 0:
+	case t == merkle.TypeErase && orgStatus != 0:
 		return errors.New("the log entry erases an organisation, but only passports can be erased")
 	case t == merkle.TypeErase && status != merkle.Deactivated:
 		return errors.New("the log entry erases a record that was not deactivated")
@@ -97,7 +97,7 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 // transfer.
 func (c *Checker) judgeMove(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	arrives := l.Type() == merkle.TypeArrived
-	away := o.Count == 0 || o.Standing == merkle.Moved
+	away := o.Count == 0 || o.Status == merkle.Moved
 	switch {
 	case arrives && !away:
 		return errors.New("the log entry records a passport's arrival from another country, but the passport is here already")

@@ -18,23 +18,23 @@ type Party struct {
 	Record   *registry.Record // nil unless the record is active
 
 	// The remaining fields apply only to organisations.
-	Standing registry.OrgStatus
-	Epoch    uint64
-	Uses     []registry.Purpose // the accredited uses
-	Keyring  registry.Keyring   // for Receipt.VerifyAt and Attestation.Verify
+	OrgStatus registry.OrgStatus
+	Epoch     uint64
+	Uses      []registry.Purpose // the accredited uses
+	Keyring   registry.Keyring   // for Receipt.VerifyAt and Attestation.Verify
 
 	// LastEndpoints are the endpoints in a deactivated organisation's last record.
 	LastEndpoints []registry.Endpoint
 }
 
 func (p *Party) active(role registry.Role) bool {
-	return p.Record != nil && p.Standing == registry.OrgActive && p.Record.HasRole(role)
+	return p.Record != nil && p.OrgStatus == registry.OrgActive && p.Record.HasRole(role)
 }
 
 func (p *Party) notARecipient(id registry.ID) error {
-	if p.Record != nil && p.Standing != "" && p.Standing != registry.OrgActive {
+	if p.Record != nil && p.OrgStatus != "" && p.OrgStatus != registry.OrgActive {
 		return Errorf(GranteeInactive, "the organisation %s is %s: only its registry's operator can make it an active recipient",
-			id, p.Standing)
+			id, p.OrgStatus)
 	}
 	return Errorf(GranteeInactive, "%s is not an active, accredited recipient", id)
 }

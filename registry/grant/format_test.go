@@ -59,10 +59,10 @@ func shopParty() grant.Party {
 	r.Domain = "shop.example"
 
 	return grant.Party{
-		Record:   r,
-		Standing: registry.OrgActive,
-		Epoch:    shopEpoch,
-		Uses:     []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}},
+		Record:    r,
+		OrgStatus: registry.OrgActive,
+		Epoch:     shopEpoch,
+		Uses:      []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}},
 	}
 }
 

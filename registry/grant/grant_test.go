@@ -31,8 +31,8 @@ func validFacts() *grant.Facts {
 		Holder:   grant.Party{Record: holder},
 		Grantee:  shopParty(),
 		Provider: grant.Party{
-			Record:   &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
-			Standing: registry.OrgActive,
+			Record:    &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
+			OrgStatus: registry.OrgActive,
 		},
 	}
 }
@@ -58,8 +58,8 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 		{grant.PassportMoving, func() { f.Holder.Moving = true }},
 		{grant.UseNotAccredited, func() { f.Grantee.Uses[0].Max.Life = 89 }},
 		{grant.EpochChanged, func() { f.Grantee.Epoch++ }},
-		{grant.GranteeInactive, func() { f.Grantee.Standing = registry.OrgPending }},
-		{grant.ProviderInactive, func() { f.Provider.Standing = registry.OrgSuspended }},
+		{grant.GranteeInactive, func() { f.Grantee.OrgStatus = registry.OrgPending }},
+		{grant.ProviderInactive, func() { f.Provider.OrgStatus = registry.OrgSuspended }},
 		{grant.Unverifiable, func() { f.Provider.Unproved = unproved(grant.Unverifiable) }},
 		{grant.CountrySuspended, func() { f.Grantee.Unproved = unproved(grant.CountrySuspended) }},
 		{grant.CountryUnreachable, func() { f.Holder.Unproved = unproved(grant.CountryUnreachable) }},
@@ -133,7 +133,7 @@ func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 		{"good", func(*grant.Ask, *grant.Party, *time.Time) {}, nil},
 		{
 			"suspended",
-			func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Standing = registry.OrgSuspended },
+			func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.OrgStatus = registry.OrgSuspended },
 			grant.GranteeInactive,
 		},
 		{"forged", func(_ *grant.Ask, p *grant.Party, _ *time.Time) {

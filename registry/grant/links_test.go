@@ -35,9 +35,9 @@ func bankClaims() grant.Attested {
 // bankParty returns the bank as the registry knows it.
 func bankParty() grant.Party {
 	return grant.Party{
-		Record:   &registry.Record{Roles: []registry.Role{registry.RoleAttestor}},
-		Standing: registry.OrgActive,
-		Keyring:  registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}},
+		Record:    &registry.Record{Roles: []registry.Role{registry.RoleAttestor}},
+		OrgStatus: registry.OrgActive,
+		Keyring:   registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}},
 	}
 }
 
@@ -145,7 +145,7 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 		"at its end":       {after: 90*24*time.Hour - time.Second},
 		"after its end":    {after: 90 * 24 * time.Hour, want: grant.LinkExpired},
 		"before it begins": {after: -61 * time.Second, want: grant.LinkExpired},
-		"suspended":        {edit: func(p *grant.Party) { p.Standing = registry.OrgSuspended }, want: grant.AttestorInactive},
+		"suspended":        {edit: func(p *grant.Party) { p.OrgStatus = registry.OrgSuspended }, want: grant.AttestorInactive},
 		"no such role":     {edit: func(p *grant.Party) { p.Record = shopParty().Record }, want: grant.AttestorInactive},
 		"no proof": {
 			edit: func(p *grant.Party) { p.Unproved = grant.Errorf(grant.Unverifiable, "") },

@@ -107,7 +107,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 	}
 
 	suspended := shopParty()
-	suspended.Standing = registry.OrgSuspended
+	suspended.OrgStatus = registry.OrgSuspended
 	if err := exampleOffer().Check(suspended, now); !errors.Is(err, grant.GranteeInactive) {
 		t.Errorf("offer of a suspended company: got %v, want %v", err, grant.GranteeInactive)
 	}

@@ -30,7 +30,7 @@ var benchMaps = map[int]func() *benchMap{
 func newBenchMap(n int) *benchMap {
 	r := rand.New(rand.NewPCG(1, uint64(n)))
 	f := &benchMap{memStore: newMemStore(12), keys: make([]Key, n)} // 2^12 shards
-	row := Row(nil).With(1, Opening{Count: 1, Standing: Active})    // one version, valid from log size 1
+	row := Row(nil).With(1, Opening{Count: 1, Status: Active})      // one version, valid from log size 1
 	for i := range f.keys {
 		f.keys[i] = randomKey(r)
 		f.set(f.keys[i], row)
@@ -76,7 +76,7 @@ func BenchmarkUpdate(b *testing.B) {
 				if i%2 == 0 {
 					changes[i].Key = f.keys[r.IntN(len(f.keys))]
 				}
-				changes[i].Opening = Opening{Count: uint64(size), Standing: Active}
+				changes[i].Opening = Opening{Count: uint64(size), Status: Active}
 			}
 
 			changes = slices.CompactFunc(sorted(changes), func(a, b Change) bool { return a.Key == b.Key })

@@ -51,7 +51,7 @@ func Example() {
 		}
 		// Anybody who trusts the root can check it.
 		proved, err := merkle.CheckSubject(proof, m.Root(), key)
-		fmt.Println(proved.Count, proved.Standing == merkle.Active, err)
+		fmt.Println(proved.Count, proved.Status == merkle.Active, err)
 	}
 	// Output:
 	// 1 true <nil>

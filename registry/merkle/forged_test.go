@@ -105,7 +105,7 @@ type malformed struct {
 // malformedTrees returns what a dishonest registry could publish, to give one subject several proofs.
 func malformedTrees() (all []malformed) {
 	k := Key{0: 0x55}
-	o := Opening{Count: 1, Standing: Active}
+	o := Opening{Count: 1, Status: Active}
 	value := o.Value()
 	sibling := Hash{1}
 

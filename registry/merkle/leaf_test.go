@@ -30,11 +30,11 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 }
 
 // An opening summarises the leaves of a subject. Each case lists their types, and the standing that they result in.
-func TestOpeningTracksStanding(t *testing.T) {
+func TestOpeningTracksStatus(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		types []Type
-		want  Standing
+		want  Status
 	}{
 		{nil, 0},
 		{[]Type{TypeCreate}, Active},
@@ -66,8 +66,8 @@ func TestOpeningTracksStanding(t *testing.T) {
 			o = o.Next(l)
 		}
 
-		if o.Standing != c.want || o.Count != uint64(len(c.types)) {
-			t.Errorf("%v: standing %#x, count %d, want %#x", c.types, o.Standing, o.Count, c.want)
+		if o.Status != c.want || o.Count != uint64(len(c.types)) {
+			t.Errorf("%v: standing %#x, count %d, want %#x", c.types, o.Status, o.Count, c.want)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func TestOpeningTracksStanding(t *testing.T) {
 // TestRowKeepsOnlyNeededVersions checks that a row has exactly the versions that older maps need.
 func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 	t.Parallel()
-	opening := func(n uint64) Opening { return Opening{Count: n, Standing: Active} }
+	opening := func(n uint64) Opening { return Opening{Count: n, Status: Active} }
 
 	// With takes the log size of the new version, its opening, and the older sizes that must stay readable.
 	row := Row(nil).With(10, opening(1))
@@ -137,7 +137,7 @@ func TestDocExample(t *testing.T) {
 
 	for _, c := range changesOf(contents) {
 		s := subjectOf(c.Key, c.Opening)
-		line("%s  %-5d  %-8d  %s  %s  %s", short(c.Key), c.Opening.Count, c.Opening.Standing, short(c.Opening.Chain),
+		line("%s  %-5d  %-8d  %s  %s  %s", short(c.Key), c.Opening.Count, c.Opening.Status, short(c.Opening.Chain),
 			short(c.Opening.Value()), short(s.leaf))
 	}
 

@@ -31,7 +31,7 @@ func TestMapModel(t *testing.T) {
 			batch := map[Key]Opening{}
 			for range rapid.IntRange(0, 40).Draw(t, "changes") {
 				k := clusteredKeys.Draw(t, "key")
-				batch[k] = Opening{current[k].Count + 1, Standing(rapid.Byte().Draw(t, "standing")), Hash(k)}
+				batch[k] = Opening{current[k].Count + 1, Status(rapid.Byte().Draw(t, "standing")), Hash(k)}
 			}
 
 			size := m.Size() + 1 + int64(len(batch))
@@ -160,7 +160,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	contents := map[Key]Opening{}
 	for range 1000 {
-		contents[randomKey(r)] = Opening{Count: r.Uint64N(9) + 1, Standing: Active}
+		contents[randomKey(r)] = Opening{Count: r.Uint64N(9) + 1, Status: Active}
 	}
 
 	want := referenceRoot(contents)

@@ -136,7 +136,7 @@ func referenceTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 		return Hash{}
 	case 1:
 		o := contents[keys[0]]
-		value := sum([]byte{1}, be64(o.Count), []byte{byte(o.Standing)}, o.Chain[:])
+		value := sum([]byte{1}, be64(o.Count), []byte{byte(o.Status)}, o.Chain[:])
 		return sum([]byte{2}, keys[0][:], value[:])
 	}
 

@@ -65,11 +65,11 @@ type logVector struct {
 }
 
 type openingVector struct {
-	Key      hexBytes `json:"key"` // of a subject of leaves
-	Count    uint64   `json:"count"`
-	Standing Standing `json:"standing"`
-	Chain    hexBytes `json:"chain"`
-	Value    hexBytes `json:"value"`
+	Key    hexBytes `json:"key"` // of a subject of leaves
+	Count  uint64   `json:"count"`
+	Status Status   `json:"standing"`
+	Chain  hexBytes `json:"chain"`
+	Value  hexBytes `json:"value"`
 }
 
 type mapVector struct {
@@ -248,7 +248,7 @@ func openingVectors(contents map[Key]Opening) []openingVector {
 	all := []openingVector{}
 	for _, c := range changesOf(contents) {
 		value := c.Opening.Value()
-		all = append(all, openingVector{c.Key[:], c.Opening.Count, c.Opening.Standing, c.Opening.Chain[:], value[:]})
+		all = append(all, openingVector{c.Key[:], c.Opening.Count, c.Opening.Status, c.Opening.Chain[:], value[:]})
 	}
 	return all
 }

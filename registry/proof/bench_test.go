@@ -22,9 +22,9 @@ func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 			other[bit/8] ^= 0x80 >> (bit % 8)
 			if reg.subjects[other] == nil {
 				reg.subject(other).opening = merkle.Opening{
-					Count:    1,
-					Standing: merkle.Active,
-					Chain:    merkle.Hash(merkle.Key{byte(r.Uint32())}),
+					Count:  1,
+					Status: merkle.Active,
+					Chain:  merkle.Hash(merkle.Key{byte(r.Uint32())}),
 				}
 			}
 		}

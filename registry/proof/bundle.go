@@ -71,8 +71,8 @@ type Entry struct {
 	Salt Bytes32         `json:"salt"`
 	JWS  string          `json:"jws"` // without disclosures
 
-	// Standing is the salt of the second leaf of an operation that changed the standing of its organisation.
-	Standing *Bytes32 `json:"standing,omitzero"`
+	// OrgStatus is the salt of the second leaf of an operation that changed the standing of its organisation.
+	OrgStatus *Bytes32 `json:"standing,omitzero"`
 }
 
 // Placement is a strand that the registry shows, with the last statement of its provider.
@@ -240,7 +240,7 @@ func (h *History) leaves() (n uint64) {
 }
 
 func (e *Entry) leaves() uint64 {
-	if e.Standing != nil {
+	if e.OrgStatus != nil {
 		return 2
 	}
 	return 1

@@ -235,7 +235,7 @@ func (q *verifyArgs) status(status registry.OrgStatus) registry.StatusContent {
 // logStatus logs text as an accreditation of the vault, and proves the vault.
 func (q *verifyArgs) logStatus(text string) {
 	k := recordKey(q.vault)
-	q.logEntry(merkle.TypeActive, k, q.subject(k).standings, text)
+	q.logEntry(merkle.TypeActive, k, q.subject(k).orgStatuses, text)
 	q.prove(q.vault)
 }
 

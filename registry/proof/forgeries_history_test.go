@@ -282,17 +282,17 @@ var historyForgeries = map[string]forgery{
 		q.forge(q.draft(registry.Update, q.vault, organisation("Vault Two", "https://one.example/")), "vault")
 	}, "expected the salt of a second leaf"},
 	"a second entry that nothing caused": {22, func(q *verifyArgs) {
-		q.b.Record.Entries[0].Standing = &Bytes32{}
+		q.b.Record.Entries[0].OrgStatus = &Bytes32{}
 	}, "expected no second leaf"},
 	"a second entry of a closing": {22, func(q *verifyArgs) {
 		q.leave()
 		entries := q.b.Record.Entries
-		entries[len(entries)-1].Standing = &Bytes32{}
+		entries[len(entries)-1].OrgStatus = &Bytes32{}
 	}, "appears twice"},
 	"a second entry of an arrival": {22, func(q *verifyArgs) {
 		q.move()
 		entries := q.b.Record.Entries
-		entries[len(entries)-1].Standing = &Bytes32{}
+		entries[len(entries)-1].OrgStatus = &Bytes32{}
 	}, "dcann-op+sd-jwt"},
 
 	"an erasure without a deactivation": {23, func(q *verifyArgs) {
@@ -337,7 +337,7 @@ var historyForgeries = map[string]forgery{
 		q.b.Record.To = "de"
 	}, "proved to be erased"},
 	"an unknown standing": {23, func(q *verifyArgs) {
-		q.subject(recordKey(q.alice)).opening.Standing = 9
+		q.subject(recordKey(q.alice)).opening.Status = 9
 		q.prove(q.alice)
 		q.b.Record.Entries = nil
 	}, "which this version does not know"},

@@ -68,10 +68,10 @@ func (q *verifyArgs) claimAbsence(other merkle.Key) {
 }
 
 // erasedOpening is valid, and needs no entries in the bundle.
-var erasedOpening = merkle.Opening{Count: 3, Standing: merkle.Erased, Chain: merkle.Hash{1}}
+var erasedOpening = merkle.Opening{Count: 3, Status: merkle.Erased, Chain: merkle.Hash{1}}
 
 func openingBytes(o merkle.Opening) []byte {
-	return slices.Concat(binary.BigEndian.AppendUint64(nil, o.Count), []byte{byte(o.Standing)}, o.Chain[:])
+	return slices.Concat(binary.BigEndian.AppendUint64(nil, o.Count), []byte{byte(o.Status)}, o.Chain[:])
 }
 
 type pathStep struct {

@@ -116,9 +116,9 @@ var validCases = map[string]func(*verifyArgs){
 	},
 	"second entries of a policy and of statements": func(q *verifyArgs) {
 		q.b.Providers[0] = *q.history(q.vault, 0)
-		q.b.Providers[0].Entries[1].Standing = &Bytes32{}
-		q.b.Policy.Entries[0].Standing = &Bytes32{}
-		q.b.Strands[0].Last.Standing = &Bytes32{}
+		q.b.Providers[0].Entries[1].OrgStatus = &Bytes32{}
+		q.b.Policy.Entries[0].OrgStatus = &Bytes32{}
+		q.b.Strands[0].Last.OrgStatus = &Bytes32{}
 	},
 }
 

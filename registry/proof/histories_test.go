@@ -97,9 +97,9 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 	if !reflect.DeepEqual(got, expected) || !reflect.DeepEqual(r.History().InForce(), want.InForce()) {
 		t.Fatalf("got lineage %+v\nwant %+v, with the same record in force", got, expected)
 	}
-	if acc, standing := want.Accreditation(); want.Lineage().Kind == registry.Organisation {
-		if got, _ := r.History().Accreditation(); got != acc || r.Standing() != standing {
-			t.Fatalf("got standing %s and accreditation %+v, want %s and %+v", r.Standing(), got, standing, acc)
+	if acc, status := want.Accreditation(); want.Lineage().Kind == registry.Organisation {
+		if got, _ := r.History().Accreditation(); got != acc || r.OrgStatus() != status {
+			t.Fatalf("got standing %s and accreditation %+v, want %s and %+v", r.OrgStatus(), got, status, acc)
 		}
 	}
 

@@ -45,11 +45,11 @@ type memRegistry struct {
 
 // subjectState is what the registry keeps of a subject.
 type subjectState struct {
-	opening   merkle.Opening
-	before    merkle.Opening // without the last leaf
-	entries   []Entry
-	standings uint64 // how many leaves have changed the standing of an organisation
-	standing  registry.OrgStatus
+	opening     merkle.Opening
+	before      merkle.Opening // without the last leaf
+	entries     []Entry
+	orgStatuses uint64 // how many leaves have changed the standing of an organisation
+	orgStatus   registry.OrgStatus
 }
 
 // newMemRegistry returns a registry of the country fr with its first policy, whose accreditation key is "desk".
@@ -176,11 +176,11 @@ func (reg *memRegistry) submit(op *registry.Operation) error {
 	e := Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(actTypes[op.Act], k, op.Seq, text)}
 
 	// An operation that changes an organisation's standing gets a second leaf.
-	if _, standing := r.Accreditation(); r.Lineage().Kind == registry.Organisation && standing != s.standing {
-		salt := reg.appendLeaf(standingTypes[standing], k, s.standings, text)
-		e.Standing = &salt
-		s.standing = standing
-		s.standings++
+	if _, status := r.Accreditation(); r.Lineage().Kind == registry.Organisation && status != s.orgStatus {
+		salt := reg.appendLeaf(orgStatusTypes[status], k, s.orgStatuses, text)
+		e.OrgStatus = &salt
+		s.orgStatus = status
+		s.orgStatuses++
 	}
 
 	s.entries = append(s.entries, e)
@@ -214,11 +214,11 @@ func (reg *memRegistry) submitStatusText(text string) error {
 	s.entries = append(s.entries, Entry{
 		Time: reg.now,
 		JWS:  text,
-		Salt: reg.appendLeaf(standingTypes[st.Status], k, s.standings, text),
+		Salt: reg.appendLeaf(orgStatusTypes[st.Status], k, s.orgStatuses, text),
 	})
 
-	s.standing = st.Status
-	s.standings++
+	s.orgStatus = st.Status
+	s.orgStatuses++
 	reg.tick()
 	return nil
 }

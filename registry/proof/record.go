@@ -41,13 +41,13 @@ func (v *verifier) record(h *History) (*Subject, error) {
 
 	switch {
 	case s.Status() == "" && s.Opening.Count > 0:
-		return nil, wrong("%s has standing %d in the map, which this version does not know", h.ID, s.Opening.Standing)
+		return nil, wrong("%s has standing %d in the map, which this version does not know", h.ID, s.Opening.Status)
 	case s.Status() == registry.Erased:
 		return s, checkErased(h, s, before)
 	case before != nil && before.Status() == registry.Erased:
 		return nil, wrong("%s is %s, and was proved to be erased, which is final", h.ID, s.Status())
-	case before != nil && before.Standing() == registry.OrgRevoked && s.Standing() != registry.OrgRevoked:
-		return nil, wrong("%s is %s, and was proved to be revoked, which is final", h.ID, s.Standing())
+	case before != nil && before.OrgStatus() == registry.OrgRevoked && s.OrgStatus() != registry.OrgRevoked:
+		return nil, wrong("%s is %s, and was proved to be revoked, which is final", h.ID, s.OrgStatus())
 	}
 	return s, nil
 }
@@ -90,7 +90,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	case l == nil:
 	case l.Kind == registry.Organisation && typOf(e.JWS) == registry.TypStatus:
 		return v.applyStatus(s, id, e)
-	case e.Standing != nil: // changeStanding judges that
+	case e.OrgStatus != nil: // changeOrgStatus judges that
 	case l.Status == registry.Moved:
 		return v.arrive(s, e)
 	case l.Leaving() && e.JWS == s.history.Operation(l.Seq).Operation.Message().Compact():
@@ -121,28 +121,28 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if err := s.add(actTypes[op.Act], op.Seq, e, e.Salt); err != nil {
 		return err
 	}
-	return s.changeStanding(e)
+	return s.changeOrgStatus(e)
 }
 
-// changeStanding adds the second leaf of an operation that changed the standing of its organisation.
-func (s *Subject) changeStanding(e *Entry) error {
-	standing := s.standing
+// changeOrgStatus adds the second leaf of an operation that changed the standing of its organisation.
+func (s *Subject) changeOrgStatus(e *Entry) error {
+	status := s.orgStatus
 	if l := s.history.Lineage(); l.Kind == registry.Organisation {
-		_, standing = s.history.Accreditation()
+		_, status = s.history.Accreditation()
 	}
 
-	switch changed := standing != s.standing; {
-	case changed && e.Standing == nil:
-		return wrong("the operation makes the organisation %s: expected the salt of a second leaf for that", standing)
-	case !changed && e.Standing != nil:
+	switch changed := status != s.orgStatus; {
+	case changed && e.OrgStatus == nil:
+		return wrong("the operation makes the organisation %s: expected the salt of a second leaf for that", status)
+	case !changed && e.OrgStatus != nil:
 		return wrong("the operation does not change the standing of an organisation: expected no second leaf")
 	case !changed:
 		return nil
 	}
 
-	s.standing = standing
-	s.standings++
-	return s.add(standingTypes[standing], s.standings-1, e, *e.Standing)
+	s.orgStatus = status
+	s.orgStatuses++
+	return s.add(orgStatusTypes[status], s.orgStatuses-1, e, *e.OrgStatus)
 }
 
 func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
@@ -171,11 +171,11 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 		return wrong("status %s is there twice", st.Name)
 	}
 
-	s.standing = st.Status
+	s.orgStatus = st.Status
 	s.statuses = append(s.statuses, Status{st.Status, st.Reason, e.Time, s.history.Lineage().Seq})
 	s.statusAt = s.Opening.Count + 1
-	s.standings++
-	return s.add(standingTypes[st.Status], s.standings-1, e, e.Salt)
+	s.orgStatuses++
+	return s.add(orgStatusTypes[st.Status], s.orgStatuses-1, e, e.Salt)
 }
 
 // typOf returns the type in the header of a JWS, or "" if it is none.

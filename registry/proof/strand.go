@@ -177,9 +177,9 @@ func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.R
 // place fills in where the data of the strand are, or why this is not shown.
 func (s *Strand) place(provider *Subject) {
 	view := registry.ProviderView{
-		Known: provider.Standing() != "", Reachable: true, Status: provider.Status(), Standing: provider.Standing(),
+		Known: provider.OrgStatus() != "", Reachable: true, Status: provider.Status(), OrgStatus: provider.OrgStatus(),
 	}
-	if provider.history == nil && view.Status == registry.Active && view.Standing == registry.OrgActive {
+	if provider.history == nil && view.Status == registry.Active && view.OrgStatus == registry.OrgActive {
 		s.Withheld = ProviderUnproved
 		return
 	}

@@ -13,16 +13,16 @@ type Subject struct {
 	Key     merkle.Key
 	Opening merkle.Opening // zero if no entry of the log is about the subject
 
-	origin     string             // of the log
-	last       registry.Millis    // time of the last entry
-	history    *registry.Replay   // of a record
-	standing   registry.OrgStatus // of an organisation, by its last leaf of that kind
-	standings  uint64             // how many such leaves it has
-	statusAt   uint64             // see LastStatusAt
-	statuses   []Status           // of an organisation
-	lastLeaves uint64             // how many leaves the last entry has
-	policies   policies           // of the policy
-	chains     []merkle.Hash      // after each replayed leaf but the last
+	origin      string             // of the log
+	last        registry.Millis    // time of the last entry
+	history     *registry.Replay   // of a record
+	orgStatus   registry.OrgStatus // of an organisation, by its last leaf of that kind
+	orgStatuses uint64             // how many such leaves it has
+	statusAt    uint64             // see LastStatusAt
+	statuses    []Status           // of an organisation
+	lastLeaves  uint64             // how many leaves the last entry has
+	policies    policies           // of the policy
+	chains      []merkle.Hash      // after each replayed leaf but the last
 
 	country  registry.Country                    // whose log Opening is of; empty if the Subject was only remembered
 	left     map[registry.Country]merkle.Opening // see Left
@@ -109,7 +109,7 @@ func (s *Subject) full() *Subject {
 // Status returns the status of a record. It is empty if there never was such a record. For a subject that is
 // not a record, the result has no meaning.
 func (s *Subject) Status() registry.Status {
-	switch s.Opening.Standing.Record() {
+	switch s.Opening.Status.Record() {
 	case merkle.Active:
 		return registry.Active
 	case merkle.Deactivated:
@@ -122,10 +122,10 @@ func (s *Subject) Status() registry.Status {
 	return ""
 }
 
-// Standing returns the standing of an organisation. It is empty for a passport. For a subject that is not a
+// OrgStatus returns the standing of an organisation. It is empty for a passport. For a subject that is not a
 // record, the result has no meaning.
-func (s *Subject) Standing() registry.OrgStatus {
-	switch s.Opening.Standing.Organisation() {
+func (s *Subject) OrgStatus() registry.OrgStatus {
+	switch s.Opening.Status.Organisation() {
 	case merkle.OrgPending:
 		return registry.OrgPending
 	case merkle.OrgActive:
@@ -192,7 +192,7 @@ var actTypes = map[registry.Act]merkle.Type{
 	registry.Deactivate: merkle.TypeDeactivate, registry.Erase: merkle.TypeErase, registry.Transfer: merkle.TypeTransfer,
 }
 
-var standingTypes = map[registry.OrgStatus]merkle.Type{
+var orgStatusTypes = map[registry.OrgStatus]merkle.Type{
 	registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
 	registry.OrgRevoked: merkle.TypeRevoked, registry.OrgPending: merkle.TypePending,
 }

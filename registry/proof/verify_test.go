@@ -16,8 +16,8 @@ func TestVerify(t *testing.T) {
 	s := newScene(t)
 	vault := s.verify(s.bundle(s.vault, 0), nil)
 	switch r := vault.Record(s.vault); {
-	case r.Standing() != registry.OrgActive:
-		t.Errorf("the vault: Standing() = %v, want %v", r.Standing(), registry.OrgActive)
+	case r.OrgStatus() != registry.OrgActive:
+		t.Errorf("the vault: Standing() = %v, want %v", r.OrgStatus(), registry.OrgActive)
 	case r.History().InForce().Name != "Vault One":
 		t.Errorf("the vault: History().InForce().Name = %v, want Vault One", r.History().InForce().Name)
 	}
@@ -128,12 +128,12 @@ func TestVerifyErased(t *testing.T) {
 func TestVerifySubject(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	for text, want := range map[string]merkle.Standing{s.strand.Text: merkle.Standing(merkle.TypeAccepted), "another": 0} {
+	for text, want := range map[string]merkle.Status{s.strand.Text: merkle.Status(merkle.TypeAccepted), "another": 0} {
 		k := merkle.StrandKey(string(s.alice), text)
 		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.mapProof(k)}}, nil)
 
 		// The scene's strand is accepted. An unknown disclosure is proved absent, with the standing 0.
-		if got := a.Subject(k); got == nil || got.Opening.Standing != want {
+		if got := a.Subject(k); got == nil || got.Opening.Status != want {
 			t.Errorf("disclosure %q: got %+v, want standing %d", text, got, want)
 		}
 	}
@@ -232,7 +232,7 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	if from != 3 || a.Record(s.vault).History() != nil {
 		t.Errorf("From() = %d, want 3 and no current history", from)
 	}
-	if got := s.verify(s.bundle(s.vault, from), a.Subject).Record(s.vault); got.Standing() != registry.OrgSuspended || got.From() != 4 {
+	if got := s.verify(s.bundle(s.vault, from), a.Subject).Record(s.vault); got.OrgStatus() != registry.OrgSuspended || got.From() != 4 {
 		t.Errorf("got vault %+v, want it suspended, with 4 entries known", got)
 	}
 

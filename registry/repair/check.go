@@ -28,7 +28,7 @@ func LacksHistory(record *proof.Subject) bool {
 
 // Check compares m with the same record in a later log of the same country. LacksHistory must be false for the record.
 func (m Mark) Check(record *proof.Subject) Needs {
-	was := m.Standing.Record()
+	was := m.Status.Record()
 	switch {
 	case record.Extends(m.Opening):
 		return Needs{}
@@ -46,7 +46,7 @@ func (m Mark) Check(record *proof.Subject) Needs {
 	} else {
 		n = Needs{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
 	}
-	if m.Standing.Organisation() == merkle.OrgRevoked && record.Standing() != registry.OrgRevoked {
+	if m.Status.Organisation() == merkle.OrgRevoked && record.OrgStatus() != registry.OrgRevoked {
 		n.Operator = "it was revoked, which is final: the registry's operator must revoke it again"
 	}
 	return n
@@ -55,7 +55,7 @@ func (m Mark) Check(record *proof.Subject) Needs {
 // checkErased accepts an erasure that can have followed the marked entries. Who has signed it is erased too.
 func (m Mark) checkErased(record *proof.Subject) Needs {
 	const deactivateAndErase = 2
-	ended := m.Standing.Record() == merkle.Erased || m.Standing.Record() == merkle.Deactivated
+	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
 	if ended || record.Opening.Count >= m.Count+deactivateAndErase {
 		return Needs{}
 	}
@@ -65,16 +65,16 @@ func (m Mark) checkErased(record *proof.Subject) Needs {
 // checkCount is the rule for a reader who knows only the number of entries and the standing.
 func (m Mark) checkCount(record *proof.Subject) (n Needs) {
 	switch {
-	case m.Standing.Record() == merkle.Deactivated && record.Status() == registry.Active:
+	case m.Status.Record() == merkle.Deactivated && record.Status() == registry.Active:
 		n.Owner = "its owner must deactivate it again"
 	case record.Opening.Count < m.Count:
 		n.Owner = m.fewer(record)
 	}
 
 	// The backup had fewer than m.Count entries, so a status at or after that place is new.
-	was := m.Standing.Organisation()
-	suspensionEnded := was == merkle.OrgSuspended && record.Standing() != registry.OrgSuspended
-	accredited := was == merkle.OrgPending && record.Standing() == registry.OrgActive
+	was := m.Status.Organisation()
+	suspensionEnded := was == merkle.OrgSuspended && record.OrgStatus() != registry.OrgSuspended
+	accredited := was == merkle.OrgPending && record.OrgStatus() == registry.OrgActive
 	if (suspensionEnded || accredited) && record.LastStatusAt() < m.Count {
 		n.Operator = "the registry's operator must sign its status again"
 	}
@@ -93,7 +93,7 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 	for _, o := range record.History().Operations() {
 		op := o.Operation
 		if digestOf(op.Name) == m.operation.Name {
-			if lostMove := record.Standing() == "" && record.Opening.Count < m.Count; lostMove {
+			if lostMove := record.OrgStatus() == "" && record.Opening.Count < m.Count; lostMove {
 				return m.fewer(record)
 			}
 			return ""
@@ -144,7 +144,7 @@ func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 // lostEnd returns the marked act if it ended the record in this country, and otherwise "".
 func (m Mark) lostEnd() registry.Act {
 	switch {
-	case m.Standing.Record() == merkle.Deactivated:
+	case m.Status.Record() == merkle.Deactivated:
 		return registry.Deactivate
 	case m.operation.Leaving:
 		return registry.Transfer

@@ -65,10 +65,10 @@ func TestSignatureVectors(t *testing.T) {
 			c.Key.ID = cmp.Or(c.Key.ID, shop.KeyID)
 			c.Key.Key = cmp.Or(c.Key.Key, shop.Key.Public().Multikey())
 			signer := grant.Party{
-				Record:   &registry.Record{Roles: []registry.Role{registry.RoleRecipient}},
-				Epoch:    cmp.Or(c.Epoch, 1),
-				Standing: cmp.Or(registry.OrgStatus(c.Status), registry.OrgActive),
-				Keyring:  registry.Keyring{c.Key},
+				Record:    &registry.Record{Roles: []registry.Role{registry.RoleRecipient}},
+				Epoch:     cmp.Or(c.Epoch, 1),
+				OrgStatus: cmp.Or(registry.OrgStatus(c.Status), registry.OrgActive),
+				Keyring:   registry.Keyring{c.Key},
 			}
 
 			// The outcome is "none" for an unsigned file, "valid", or the reason for the refusal.

@@ -134,7 +134,7 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 		return false
 	}
 	opening, err := openingOf(home)
-	if err != nil || opening.Standing.Record() != merkle.Erased {
+	if err != nil || opening.Status.Record() != merkle.Erased {
 		return false
 	}
 

@@ -255,10 +255,10 @@ func Compare(kept, today *proof.Bundle) error {
 			"either the registry has lost data, or it hides a change", id, now.Count, before.Count)
 	case now == before:
 		return nil
-	case before.Standing.Record() == merkle.Erased:
+	case before.Status.Record() == merkle.Erased:
 		return registry.Errorf(registry.Unverifiable, "%s was proved to be erased, which is final, "+
 			"but the registry now shows other entries for it", id)
-	case now.Standing.Record() == merkle.Erased:
+	case now.Status.Record() == merkle.Erased:
 		return nil
 	}
 

@@ -31,7 +31,7 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 
 // Undoable returns the operations that key can undo now, oldest first. Undoing one undoes those after it,
 // too.
-func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []registry.Standing, err error) {
+func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []registry.EffectiveOperation, err error) {
 	for _, s := range history.Lineage().Stack {
 		d, err := Recover(history, s.Op)
 		if err != nil {

@@ -172,7 +172,7 @@ func Explain(inv *Inventory, o registry.Accepted, now time.Time) (lines []string
 	}
 	window := inv.History.Window()
 	able := inv.History.Lineage().Undoable(registry.MillisOf(now), window)
-	if !slices.ContainsFunc(able, func(s registry.Standing) bool { return s.Op == o.Operation.Name }) {
+	if !slices.ContainsFunc(able, func(s registry.EffectiveOperation) bool { return s.Op == o.Operation.Name }) {
 		const final = "  This cannot be undone: the time is over, or the strongest key has signed it or a later change."
 		return append(lines, final), until
 	}

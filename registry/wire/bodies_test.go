@@ -72,7 +72,7 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 				Head:         "b1",
 				Created:      at,
 				Updated:      at,
-				Organisation: &wire.Standing{Status: "active", Epoch: 1, Since: at},
+				Organisation: &wire.AccreditationStatus{Status: "active", Epoch: 1, Since: at},
 			},
 			`{"id":"did:x","kind":"organisation","status":"deactivated","head":"b1","seq":0,"created":"2026-11-21T12:00:00.007Z","updated":"2026-11-21T12:00:00.007Z",` +
 				`"position":0,"organisation":{"status":"active","epoch":1,"since":"2026-11-21T12:00:00.007Z"}}`,

@@ -23,8 +23,8 @@ type Record struct {
 	Record   jsontext.Value      `json:"record,omitzero"`  // as signed
 	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
 
-	Organisation *Standing `json:"organisation,omitzero"` // organisations only
-	Proof        *Proof    `json:"proof,omitzero"`        // only from a resolver, which leaves Position out
+	Organisation *AccreditationStatus `json:"organisation,omitzero"` // organisations only
+	Proof        *Proof               `json:"proof,omitzero"`        // only from a resolver, which leaves Position out
 
 	// AccreditedUses are the uses in Record that the accreditation covers. Only an active organisation has any.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
@@ -100,9 +100,9 @@ func (e *Endpoints) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*[]string)(e))
 }
 
-// Standing is an organisation's accreditation status. Since is the registry time at which Status last
+// AccreditationStatus is an organisation's accreditation status. Since is the registry time at which Status last
 // changed. Epoch and Reason come from the last status statement.
-type Standing struct {
+type AccreditationStatus struct {
 	Status registry.OrgStatus `json:"status"`
 	Epoch  uint64             `json:"epoch"` // 0 if no status was ever given
 	Since  Time               `json:"since,omitzero"`

@@ -121,7 +121,7 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // an inactive provider's gate is often down
 	defer cancel()
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
-	if p.Standing == registry.OrgPending { // its present record is not accredited, so its address is not contacted
+	if p.OrgStatus == registry.OrgPending { // its present record is not accredited, so its address is not contacted
 		return nil
 	}
 	gate, err := vault.DiscoverLast(ctx, provider, p, c.transportTo(provider))

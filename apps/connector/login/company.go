@@ -37,7 +37,7 @@ func (p *Provider) refreshIdentity(ctx context.Context) {
 		return
 	}
 
-	if self.Record == nil || self.Standing != registry.OrgActive || self.Epoch != p.config.Epoch {
+	if self.Record == nil || self.OrgStatus != registry.OrgActive || self.Epoch != p.config.Epoch {
 		p.identity.Store(nil)
 		return
 	}

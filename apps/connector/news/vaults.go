@@ -81,7 +81,7 @@ func (v *vaults) poll(ctx context.Context) {
 func (v *vaults) stand(ctx context.Context, provider registry.ID) {
 	vault := resolver.Party(v.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	own := resolver.Party(v.config.Resolver.Find(ctx, string(v.config.ID), resolver.Query{RecordOnly: true}))
-	facts, err := json.Marshal([]any{vault.ActiveProvider(), own.Standing, own.Epoch, own.Uses})
+	facts, err := json.Marshal([]any{vault.ActiveProvider(), own.OrgStatus, own.Epoch, own.Uses})
 	if err == nil && vault.Unproved == nil && own.Unproved == nil {
 		_ = v.sources.Stand(ctx, provider, fmt.Sprintf("%.16x", sha256.Sum256(facts)))
 	}

@@ -25,7 +25,7 @@ type vectors struct {
 	Standings               []struct {
 		Name         string
 		Grant, Facts object
-		Want         Standing
+		Want         GrantStatus
 	}
 	Expiries []struct {
 		Name           string
@@ -83,7 +83,7 @@ func (o *organisation) party(role registry.Role) *grant.Party {
 	if o == nil {
 		return nil
 	}
-	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, Standing: o.Status, Epoch: o.Epoch, Uses: o.Uses}
+	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, OrgStatus: o.Status, Epoch: o.Epoch, Uses: o.Uses}
 }
 
 // facts is the vectors' short form of Facts.

@@ -38,8 +38,8 @@ type Facts struct {
 	Provider, Company *grant.Party // nil if not proved; the checks of that party are then skipped
 }
 
-// Standing is a grant's status, as shown to its holder.
-type Standing struct {
+// GrantStatus is a grant's status, as shown to its holder.
+type GrantStatus struct {
 	Status   string // vault.Live, or why the grant allows nothing
 	Disputed bool   // a receipt has ended the grant, and its vault still lists it as live or paused
 	Movable  bool   // another vault would accept a successor
@@ -52,8 +52,8 @@ func Final(status string) bool {
 
 // Judge returns a grant's status. Before its expiry, a grant counts as ended at its vault only if there is a signed
 // receipt.
-func Judge(g *grant.Content, f Facts) Standing {
-	s := Standing{Status: status(g, f)}
+func Judge(g *grant.Content, f Facts) GrantStatus {
+	s := GrantStatus{Status: status(g, f)}
 	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
 	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && listed
 
@@ -94,7 +94,7 @@ func status(g *grant.Content, f Facts) string {
 func atGate(g grant.Content, f Facts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
-			Standing: registry.OrgActive}}
+			OrgStatus: registry.OrgActive}}
 	if f.Provider != nil {
 		check.Provider = *f.Provider
 	}

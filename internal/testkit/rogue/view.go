@@ -113,10 +113,10 @@ func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	b.Record = v.history(merkle.RecordKey(string(id)), q.From)
 	b.Record.ID = id
 	strand, hasStrand := r.strandOf(id)
-	switch standing := r.subjects[merkle.RecordKey(string(id))].opening.Standing; {
-	case standing == merkle.Erased, standing == merkle.Moved:
+	switch status := r.subjects[merkle.RecordKey(string(id))].opening.Status; {
+	case status == merkle.Erased, status == merkle.Moved:
 		b.Record.Entries = nil
-	case standing == merkle.Active && hasStrand:
+	case status == merkle.Active && hasStrand:
 		k := merkle.StrandKey(string(id), strand.Text)
 		s := r.subjects[k]
 		b.Strands = []proof.Placement{{Disclosure: strand.Text, Map: v.prove(k), Chain: new(proof.Bytes32(s.before.Chain)),
@@ -148,7 +148,7 @@ func (v View) history(k merkle.Key, from uint64) *proof.History {
 			h.Entries = append(h.Entries, e)
 		}
 		count++
-		if e.Standing != nil {
+		if e.OrgStatus != nil {
 			count++
 		}
 	}

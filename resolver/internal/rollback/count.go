@@ -20,7 +20,7 @@ type Count struct {
 
 // Bytes returns the stored form.
 func (c Count) Bytes() []byte {
-	raw := append(c.Chain[:], byte(c.Standing))
+	raw := append(c.Chain[:], byte(c.Status))
 	raw = binary.AppendUvarint(raw, c.Count)
 	raw = binary.AppendUvarint(raw, c.Epoch)
 	return binary.AppendUvarint(raw, c.Iat)
@@ -30,8 +30,8 @@ func (c Count) Bytes() []byte {
 func ParseCount(raw []byte) (c Count, ok bool) {
 	r := bytes.NewBuffer(raw)
 	copy(c.Chain[:], r.Next(len(c.Chain)))
-	standing, _ := r.ReadByte()
-	c.Standing = merkle.Standing(standing)
+	status, _ := r.ReadByte()
+	c.Status = merkle.Status(status)
 	c.Count, _ = binary.ReadUvarint(r)
 	c.Epoch, _ = binary.ReadUvarint(r)
 	var err error

@@ -170,7 +170,7 @@ func (n *Notifier) post(ctx context.Context, company registry.ID, address string
 // noticeAddress returns the URL for a company's notices, or "". The company must be active, because only its accreditation
 // proves its domain. Names that RFC 2606 reserves have no public address, so they are skipped without a DNS query.
 func noticeAddress(p grant.Party) string {
-	if p.Record == nil || p.Standing != registry.OrgActive {
+	if p.Record == nil || p.OrgStatus != registry.OrgActive {
 		return ""
 	}
 

@@ -33,7 +33,7 @@ func notifierFor(domain string, standing registry.OrgStatus, transport http.Roun
 		Transport: transport,
 	}
 	return NewNotifier(c, func(context.Context, registry.ID) grant.Party {
-		return grant.Party{Record: &registry.Record{Domain: domain}, Standing: standing}
+		return grant.Party{Record: &registry.Record{Domain: domain}, OrgStatus: standing}
 	})
 }
 

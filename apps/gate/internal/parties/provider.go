@@ -30,7 +30,7 @@ type Provider struct {
 	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
 	rotation   atomic.Pointer[rotationCheck]
 
-	watchedStanding registry.OrgStatus // only for Watch: the status that it has last seen; empty at first
+	watchedOrgStatus registry.OrgStatus // only for Watch: the status that it has last seen; empty at first
 }
 
 // ProvedIdentity is an identity with its parsed URLs. It is immutable.
@@ -105,7 +105,7 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 
 	err := pv.updateIdentity(ctx, p)
 	if err == nil && !p.ActiveProvider() {
-		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.ID, p.Standing)
+		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.ID, p.OrgStatus)
 	}
 	if err != nil {
 		return &Resolved{ID: p.ID}, err
@@ -117,7 +117,7 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 // gate serves within seconds of the accreditation. It logs the provider's first status, and each change.
 // Only one goroutine may call it.
 func (pv *Provider) Watch(ctx context.Context) {
-	if pv.Parties.Get(ctx, pv.ID).Standing == registry.OrgPending {
+	if pv.Parties.Get(ctx, pv.ID).OrgStatus == registry.OrgPending {
 		pv.Parties.GetFresh(ctx, pv.ID)
 	}
 	_, _ = pv.Record(ctx)
@@ -126,9 +126,9 @@ func (pv *Provider) Watch(ctx context.Context) {
 	if p == nil {
 		return
 	}
-	if p.Standing != pv.watchedStanding {
-		pv.watchedStanding = p.Standing
-		pv.Log.Info("provider status", "provider", pv.ID, "standing", string(p.Standing))
+	if p.OrgStatus != pv.watchedOrgStatus {
+		pv.watchedOrgStatus = p.OrgStatus
+		pv.Log.Info("provider status", "provider", pv.ID, "standing", string(p.OrgStatus))
 	}
 	pv.checkRotationKeys(ctx, p)
 }

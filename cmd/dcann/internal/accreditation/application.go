@@ -20,8 +20,8 @@ import (
 
 // Application is what an organisation asks to have accredited, from its verified history.
 type Application struct {
-	Head     *registry.Operation // the newest, which carries the record in force; or an update that is handed in
-	Standing wire.Standing
+	Head          *registry.Operation // the newest, which carries the record in force; or an update that is handed in
+	Accreditation wire.AccreditationStatus
 
 	handedIn   bool               // the registry does not have Head yet
 	updated    wire.Time          // when the registry accepted its newest operation
@@ -60,9 +60,9 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 			"the organisation cannot be accredited again", id)
 	}
 
-	asked := &Application{Head: head, Standing: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses,
+	asked := &Application{Head: head, Accreditation: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses,
 		records: recordsOf(history)}
-	if !IsApplicant(asked.Standing) {
+	if !IsApplicant(asked.Accreditation) {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
 	return asked, history, nil
@@ -104,7 +104,7 @@ func lastAccredited(ctx context.Context, c *client.Client, history *registry.Rep
 // Entry returns the application as an entry of a queue, without the results of checks.
 func (p *Application) Entry() *Entry {
 	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Updated: p.updated,
-		Organisation: &p.Standing, AccreditedUses: p.uses}
+		Organisation: &p.Accreditation, AccreditedUses: p.uses}
 	return newEntry(shown, p.Head.Record)
 }
 
@@ -179,7 +179,7 @@ func unredacted(value string) string {
 
 // IsFirst reports whether the organisation is pending, and has never been accredited.
 func (p *Application) IsFirst() bool {
-	return p.Standing.Status == registry.OrgPending && p.unknown == nil && p.accredited == nil
+	return p.Accreditation.Status == registry.OrgPending && p.unknown == nil && p.accredited == nil
 }
 
 // Summary returns in one line what an active status would confirm.
@@ -195,7 +195,7 @@ func (p *Application) Summary() string {
 
 // Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.
 func (p *Application) Describe(epoch uint64) []string {
-	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Standing.Status, render.After(": ", p.Standing.Reason))}
+	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, render.After(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
 	if p.handedIn {
 		lines = append(lines, describeHandedIn(p.Head))
@@ -203,7 +203,7 @@ func (p *Application) Describe(epoch uint64) []string {
 	if past := p.Past(); past != "" {
 		lines = append(lines, past)
 	}
-	if p.Standing.Epoch > 0 && epoch > p.Standing.Epoch {
+	if p.Accreditation.Epoch > 0 && epoch > p.Accreditation.Epoch {
 		lines = append(lines, epochRises(epoch))
 	}
 	return lines
@@ -234,7 +234,7 @@ func (p *Application) MayBeSold() bool {
 		return !sameLegalIdentity(p.accredited, p.Head.Record)
 	case p.unknown == nil: // it has never been accredited
 		return false
-	case p.Standing.Status == registry.OrgActive: // so the record in force is accredited
+	case p.Accreditation.Status == registry.OrgActive: // so the record in force is accredited
 		return !sameLegalIdentity(p.records[len(p.records)-1], p.Head.Record)
 	}
 	return hasOtherIdentity(p.records, p.Head.Record)

@@ -35,15 +35,15 @@ func (v Verdict) Known() bool { return v == Approved || v == Declined || v == Pa
 
 // Decision is a verdict on an application as it was read.
 type Decision struct {
-	Verdict   Verdict       `json:"verdict"`
-	Operation string        `json:"operation"` // the organisation's head; a status names its hash, so it proves the details
-	Standing  wire.Standing `json:"standing"`
-	Epoch     uint64        `json:"epoch"`
-	Reason    string        `json:"reason,omitzero"` // goes into the status, for everybody to read
-	Note      string        `json:"note,omitzero"`   // stays with the operator
-	Warnings  []string      `json:"warnings,omitempty"`
-	Changes   []string      `json:"changes,omitempty"` // since its last accreditation, in words
-	Status    string        `json:"status,omitzero"`   // the signed statement, if the decision needs one
+	Verdict       Verdict                  `json:"verdict"`
+	Operation     string                   `json:"operation"` // the organisation's head; a status names its hash, so it proves the details
+	Accreditation wire.AccreditationStatus `json:"standing"`
+	Epoch         uint64                   `json:"epoch"`
+	Reason        string                   `json:"reason,omitzero"` // goes into the status, for everybody to read
+	Note          string                   `json:"note,omitzero"`   // stays with the operator
+	Warnings      []string                 `json:"warnings,omitempty"`
+	Changes       []string                 `json:"changes,omitempty"` // since its last accreditation, in words
+	Status        string                   `json:"status,omitzero"`   // the signed statement, if the decision needs one
 
 	// HandedIn says that Operation is an update which the registry does not have yet. It is sent together with Status.
 	HandedIn bool `json:"handedIn,omitzero"`
@@ -60,7 +60,7 @@ func (d Decision) NeedsSignature() bool {
 
 // EndsGrants reports whether the decision raises the organisation's epoch.
 func (d Decision) EndsGrants() bool {
-	return d.Verdict == Approved && d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch
+	return d.Verdict == Approved && d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch
 }
 
 // statement returns the status that carries out the decision on head. It never includes the note.
@@ -78,18 +78,18 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 // approval must have asked the operator whether the owner is the same.
 func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decision {
 	if epoch == 0 {
-		epoch = max(1, p.Standing.Epoch)
+		epoch = max(1, p.Accreditation.Epoch)
 	}
-	if v == Approved && p.MayBeSold() && epoch == p.Standing.Epoch {
+	if v == Approved && p.MayBeSold() && epoch == p.Accreditation.Epoch {
 		warnings = append(warnings, "its owner was declared to be the same, so it keeps the permissions that people gave to it")
 	}
-	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings,
-		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Standing)}
+	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Accreditation: p.Accreditation, Epoch: epoch, Warnings: warnings,
+		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Accreditation)}
 }
 
 // changes says what has changed since the last accreditation, for a signer who cannot ask the registry.
 func (p *Application) changes() (all []string) {
-	if past := p.Past(); past != "" && p.Standing.Epoch > 0 {
+	if past := p.Past(); past != "" && p.Accreditation.Epoch > 0 {
 		return []string{past}
 	}
 
@@ -152,7 +152,7 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 			err = fmt.Errorf("the decision has %d changes: expected at most %d", len(d.Changes), maxChanges)
 		case d.HandedIn && len(decisions) > 1:
 			err = errors.New("a handed-in update has a time of its own: expected no other decision beside it")
-		case d.Public && (d.HandedIn || !IsApplicant(d.Standing)):
+		case d.Public && (d.HandedIn || !IsApplicant(d.Accreditation)):
 			err = errors.New("only a first application can be declined in the registry")
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)
@@ -234,7 +234,7 @@ func (f *File) Describe() []string {
 		}
 
 		verb := "becomes"
-		if d.Standing.Status == registry.OrgActive {
+		if d.Accreditation.Status == registry.OrgActive {
 			verb = "stays"
 		}
 		signed = append(signed, fmt.Sprintf("to be signed: %s %s active, with epoch %d", head.ID, verb, d.Epoch))
@@ -284,12 +284,12 @@ func unproved(text string) string {
 
 func (d Decision) warnings() []string {
 	all := slices.Clone(d.Warnings)
-	if decline.Is(d.Standing.Status, d.Standing.Reason) {
+	if decline.Is(d.Accreditation.Status, d.Accreditation.Reason) {
 		all = append(all, "it was declined before")
-	} else if d.Standing.Status == registry.OrgSuspended {
+	} else if d.Accreditation.Status == registry.OrgSuspended {
 		all = append(all, "this ends its suspension")
 	}
-	if d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch {
+	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
 	} else if d.Epoch > 1 { // nothing proves Standing
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))

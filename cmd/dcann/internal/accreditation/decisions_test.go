@@ -22,7 +22,7 @@ func applicationOf(t *testing.T, name string, epoch uint64) *Application {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Application{Head: op, Standing: wire.Standing{Status: registry.OrgPending, Epoch: epoch}}
+	return &Application{Head: op, Accreditation: wire.AccreditationStatus{Status: registry.OrgPending, Epoch: epoch}}
 }
 
 // signingPrompt returns what dcann sign prints for decisions.
@@ -40,7 +40,7 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
 	active := applicationOf(t, "Shop", 1)
-	active.Standing.Status = registry.OrgActive
+	active.Accreditation.Status = registry.OrgActive
 	active.records = []*registry.Record{active.Head.Record}
 	active.unknown = io.EOF // any error: its last accreditation could not be fetched
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)

@@ -42,12 +42,12 @@ func (x Index) Alike(e *Entry) (found []Alike) {
 	for _, examined := range []bool{true, false} {
 		for i, key := range keys {
 			for _, other := range matches[i] {
-				if other.ID == e.ID || examined == IsApplicant(other.Standing) {
+				if other.ID == e.ID || examined == IsApplicant(other.Accreditation) {
 					continue
 				}
 				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
 					by, _, _ := strings.Cut(key, ":")
-					found = append(found, Alike{other.ID, other.Name, other.Standing.Status, by})
+					found = append(found, Alike{other.ID, other.Name, other.Accreditation.Status, by})
 				}
 			}
 		}
@@ -79,7 +79,7 @@ func newKeyTable(all []*Entry) keyTable {
 	t := keyTable{seed: maphash.MakeSeed()}
 	for _, applicants := range []bool{false, true} {
 		for _, e := range all {
-			if IsApplicant(e.Standing) == applicants {
+			if IsApplicant(e.Accreditation) == applicants {
 				t.entries = append(t.entries, e)
 			}
 		}

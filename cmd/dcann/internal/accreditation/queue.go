@@ -27,10 +27,10 @@ const (
 
 // Entry is an organisation as the registry lists it, with the results of checks. Nothing proves it.
 type Entry struct {
-	ID       registry.ID   `json:"id"`
-	Head     registry.OpID `json:"head"`
-	Standing wire.Standing `json:"standing"`
-	Waits    string        `json:"waits,omitzero"`
+	ID            registry.ID              `json:"id"`
+	Head          registry.OpID            `json:"head"`
+	Accreditation wire.AccreditationStatus `json:"standing"`
+	Waits         string                   `json:"waits,omitzero"`
 
 	// Since is when its status last changed. For WaitsUses, and after a decline, it is when its record last changed.
 	Since wire.Time `json:"since"`
@@ -49,7 +49,7 @@ type Entry struct {
 }
 
 func newEntry(shown wire.Record, r *registry.Record) *Entry {
-	e := &Entry{ID: shown.ID, Head: shown.Head, Standing: *shown.Organisation, Since: shown.Organisation.Since, Name: r.Name,
+	e := &Entry{ID: shown.ID, Head: shown.Head, Accreditation: *shown.Organisation, Since: shown.Organisation.Since, Name: r.Name,
 		LEI: r.LEI, Jurisdiction: r.Jurisdiction, Roles: r.Roles, Domain: r.Domain, Check: DomainCheck{Result: Unchecked}}
 	if e.Domain == "" {
 		e.Check.Result = NoDomain
@@ -68,10 +68,10 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 		}
 	}
 
-	switch status := e.Standing.Status; {
-	case status == registry.OrgPending && e.Standing.Epoch == 0:
+	switch status := e.Accreditation.Status; {
+	case status == registry.OrgPending && e.Accreditation.Epoch == 0:
 		e.Waits = WaitsNew
-	case decline.Reapplied(status, e.Standing.Reason, shown.Seq):
+	case decline.Reapplied(status, e.Accreditation.Reason, shown.Seq):
 		e.Waits = WaitsNew
 		e.Since = shown.Updated
 	case status == registry.OrgPending:
@@ -85,7 +85,9 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 
 // IsApplicant reports whether an organisation has had no status other than a decline. Only an applicant can be declined: a
 // suspension would cut off the customers of any other organisation.
-func IsApplicant(s wire.Standing) bool { return s.Epoch == 0 || decline.Is(s.Status, s.Reason) }
+func IsApplicant(s wire.AccreditationStatus) bool {
+	return s.Epoch == 0 || decline.Is(s.Status, s.Reason)
+}
 
 // Warnings returns what the operator must look into before an approval.
 func (e *Entry) Warnings() (all []string) {

@@ -132,24 +132,24 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 		return false, err
 	}
 
-	standing := now.Organisation
+	orgStatus := now.Organisation
 	isHead := now.Head == head.Name
 	isNext := d.HandedIn && now.Head == head.Prev
-	if standing == nil || !isHead && !isNext {
+	if orgStatus == nil || !isHead && !isNext {
 		return false, errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
 	}
 
-	sameStatus := standing.Status == status.Status && standing.Epoch == status.Epoch && standing.Reason == status.Reason
+	sameStatus := orgStatus.Status == status.Status && orgStatus.Epoch == status.Epoch && orgStatus.Reason == status.Reason
 	usesSettled := d.Verdict == Declined || len(now.AccreditedUses) == len(render.Shown(now).Uses)
 	if isHead && sameStatus && usesSettled {
 		return true, nil
 	}
 
 	// Somebody has sent the handed-in update alone, and so caused the outage that the status ends.
-	sentAlone := d.HandedIn && isHead && standing.Status == registry.OrgPending && standing.Epoch == d.Standing.Epoch
-	if *standing != d.Standing && !sentAlone {
+	sentAlone := d.HandedIn && isHead && orgStatus.Status == registry.OrgPending && orgStatus.Epoch == d.Accreditation.Epoch
+	if *orgStatus != d.Accreditation && !sentAlone {
 		return false, fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
-			standing.Status)
+			orgStatus.Status)
 	}
 	return false, nil
 }

@@ -115,7 +115,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 
 	facts := func(r registry.Record) changes.Facts {
 		return changes.Of(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
-			Organisation: new(wire.Standing), AccreditedUses: r.Uses})
+			Organisation: new(wire.AccreditationStatus), AccreditedUses: r.Uses})
 	}
 	record.expectNoticed(t, "changes.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
 		".Strands", ".Endpoints.Protocol") // dcann watch reports these only as a new operation

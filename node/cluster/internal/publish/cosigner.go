@@ -167,7 +167,7 @@ func (c *Cosigner) waitContext(
 			// An objection ends the wait for cosignatures. It does not end the consultation, which comes before the signature:
 			// the witness may still present the conflicting checkpoint, and so prove its objection.
 			signed := checkpoint.Note != ""
-			if signed && len(c.Objections.Store.Standing(checkpoint.Origin, client.Objections()...)) > 0 {
+			if signed && len(c.Objections.Store.Active(checkpoint.Origin, client.Objections()...)) > 0 {
 				return
 			}
 

@@ -28,12 +28,12 @@ type Objections struct {
 	ConfirmLeadership func(ctx context.Context) error
 }
 
-// Standing returns the objections that keep the current log from being signed.
-func (o *Objections) Standing() []logsigner.Objection {
+// Active returns the objections that keep the current log from being signed.
+func (o *Objections) Active() []logsigner.Objection {
 	if o.Store == nil {
 		return nil
 	}
-	return o.Store.Standing(o.origin())
+	return o.Store.Active(o.origin())
 }
 
 // Overrule sets aside the unproven objection of a witness. The other voters learn of that before the next checkpoint is signed.
@@ -48,8 +48,8 @@ func (o *Objections) Overrule(witness string) error {
 // the log stands. origin is the name of the log.
 func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
-	combined := o.Store.Standing(origin, received...)
-	stored := o.Store.Standing(origin)
+	combined := o.Store.Active(origin, received...)
+	stored := o.Store.Active(origin)
 	if len(combined) > len(stored) {
 		// There is a new objection. It counts only if this node still leads. Otherwise the checkpoint that this node lacks may
 		// be one that a newer leader has rightly signed.
@@ -61,7 +61,7 @@ func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, orig
 
 	// Call Add even with nothing to store: it also retries an earlier write to disk that failed.
 	storeErr := o.Store.Add(toStore...)
-	if objection := mostSerious(o.Store.Standing(origin)); objection != nil {
+	if objection := mostSerious(o.Store.Active(origin)); objection != nil {
 		return objection
 	}
 	return storeErr

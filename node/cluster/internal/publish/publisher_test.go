@@ -123,7 +123,7 @@ func TestDeposedLeaderStoresNoObjection(t *testing.T) {
 	if err := objections.check(t.Context(), n.term, n.next.Origin, received); !errors.Is(err, peerrpc.ErrNoLeader) {
 		t.Errorf("check: got %v, want %v", err, peerrpc.ErrNoLeader)
 	}
-	if got := objections.Standing(); len(got) > 0 {
+	if got := objections.Active(); len(got) > 0 {
 		t.Errorf("stored objections: got %v, want none", got)
 	}
 }

@@ -26,7 +26,7 @@ func (e publicError) Error() string { return string(e) }
 // (errtext.WithDetails). It leaves out a fault of the signer and a witness's objection, which have their own warnings.
 func (p *Publisher) Warning() string {
 	err := cmp.Or(p.Signer.checkFirstKey(), p.lastFailure())
-	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Standing()) > 0 {
+	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Active()) > 0 {
 		return ""
 	}
 

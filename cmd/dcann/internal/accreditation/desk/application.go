@@ -37,12 +37,12 @@ const (
 )
 
 // Read names the application and the decisions on it as they are shown. The form sends it back.
-func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Standing), "n", len(v.Notes)) }
+func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
 
 // staleness says what has changed since a form with this value of Read was shown. It is empty if nothing has.
 func (v view) staleness(read string) string {
 	switch {
-	case !strings.HasPrefix(read, digest(v.Head, v.Standing)):
+	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
 		return "The application has changed since you opened it. Review it again."
 	case read != v.Read():
 		return "Another decision was saved since you opened this application, perhaps in another tab. Review the notes below."
@@ -144,7 +144,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 
 	var epoch uint64
 	if v.Owner == newOwner && v.Asked.MayBeSold() {
-		epoch = v.Standing.Epoch + 1
+		epoch = v.Accreditation.Epoch + 1
 	}
 	decision := v.Asked.Decide(verdict, epoch, v.Warnings())
 	if v.hasSaved(decision) { // the form was sent twice

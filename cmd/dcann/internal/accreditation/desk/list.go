@@ -40,15 +40,15 @@ func (r *row) Unapproved() *note {
 	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
 	for i, n := range r.Notes {
 		switch {
-		case i > 0 && n.Head == r.Notes[i-1].Head && n.Standing == r.Notes[i-1].Standing: // she has decided it again
-		case n.Standing.Since > r.Standing.Since: // the note is newer than the registry's list
-		case n.Verdict == accreditation.Approved || r.Standing.Status != registry.OrgActive:
+		case i > 0 && n.Head == r.Notes[i-1].Head && n.Accreditation == r.Notes[i-1].Accreditation: // she has decided it again
+		case n.Accreditation.Since > r.Accreditation.Since: // the note is newer than the registry's list
+		case n.Verdict == accreditation.Approved || r.Accreditation.Status != registry.OrgActive:
 			return nil
-		case n.Standing.Status == registry.OrgActive:
+		case n.Accreditation.Status == registry.OrgActive:
 			if slices.ContainsFunc(n.Uses, accredited) {
 				return &n
 			}
-		case accreditation.IsApplicant(n.Standing) || n.aboutIdentityOf(&r.Entry): // otherwise it has reverted its change
+		case accreditation.IsApplicant(n.Accreditation) || n.aboutIdentityOf(&r.Entry): // otherwise it has reverted its change
 			return &n
 		}
 	}

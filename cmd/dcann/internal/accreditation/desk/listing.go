@@ -69,7 +69,7 @@ func (l *listing) with(e *accreditation.Entry) *listing {
 
 // sameApplication also compares the uses that wait, because their approval changes neither the head nor the standing.
 func sameApplication(a, b *accreditation.Entry) bool {
-	return a.Head == b.Head && a.Standing == b.Standing && slices.Equal(a.Uses, b.Uses)
+	return a.Head == b.Head && a.Accreditation == b.Accreditation && slices.Equal(a.Uses, b.Uses)
 }
 
 // addLookAlikes fills in the look-alikes of the rows that wait.

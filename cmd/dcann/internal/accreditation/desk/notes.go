@@ -27,7 +27,9 @@ type note struct {
 }
 
 // about reports whether the note is about the application as it is now.
-func (n note) about(e *accreditation.Entry) bool { return n.Head == e.Head && n.Standing == e.Standing }
+func (n note) about(e *accreditation.Entry) bool {
+	return n.Head == e.Head && n.Accreditation == e.Accreditation
+}
 
 // aboutIdentityOf reports whether the note is about the identity that the organisation has now.
 func (n note) aboutIdentityOf(e *accreditation.Entry) bool {

@@ -56,7 +56,7 @@ func (r *row) matches(words []string) bool {
 
 // Status describes a settled organisation.
 func (r *row) Status() string {
-	switch s := r.Standing; {
+	switch s := r.Accreditation; {
 	case s.Status == "":
 		return "No longer listed"
 	case s.Status == registry.OrgActive:

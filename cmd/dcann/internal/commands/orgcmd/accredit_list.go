@@ -71,9 +71,9 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	a.entry = a.asked.Entry()
 	a.Name = a.entry.Name
 	switch {
-	case accreditation.IsApplicant(a.entry.Standing) && a.entry.Waits == "":
+	case accreditation.IsApplicant(a.entry.Accreditation) && a.entry.Waits == "":
 		a.Fail(errors.New("the application was declined: to reverse that, accredit it individually"))
-	case a.entry.Standing.Status == registry.OrgSuspended && a.entry.Waits == "":
+	case a.entry.Accreditation.Status == registry.OrgSuspended && a.entry.Waits == "":
 		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already

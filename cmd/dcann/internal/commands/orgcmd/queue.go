@@ -112,7 +112,7 @@ func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 	if err != nil {
 		return err
 	}
-	active = slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Standing.Status != registry.OrgActive })
+	active = slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Accreditation.Status != registry.OrgActive })
 	x.domains.Fill(ctx, active...)
 	if err := ctx.Err(); err != nil {
 		return err

@@ -50,7 +50,7 @@ organisation's grants.`
 
 // checkOwner refuses to accredit an organisation that may have been sold, unless the flags say who owns it.
 func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
-	epoch := max(1, asked.Standing.Epoch)
+	epoch := max(1, asked.Accreditation.Epoch)
 	switch {
 	case o.sameOwner && o.epoch > epoch:
 		return program.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them", epoch, o.epoch)
@@ -243,9 +243,9 @@ func (o *statusOptions) sign(at signing.Context, id registry.ID, head registry.O
 
 // epochOf returns the epoch of an organisation's legal identity in the registry, or 0 if it has none yet.
 func epochOf(ctx context.Context, c *client.Client, id registry.ID) (uint64, error) {
-	standing, err := c.Record(ctx, id)
-	if err != nil || standing.Organisation == nil {
+	status, err := c.Record(ctx, id)
+	if err != nil || status.Organisation == nil {
 		return 0, err
 	}
-	return standing.Organisation.Epoch, nil
+	return status.Organisation.Epoch, nil
 }

@@ -70,7 +70,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		if err != nil {
 			return nil, err
 		}
-		unnamed := func(op registry.Standing) bool { return at.Inventory.Did(op.Seq).Unnamed() }
+		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.Did(op.Seq).Unnamed() }
 		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
 			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for names; it fails if a thief has removed the key
 		}
@@ -99,7 +99,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 }
 
 // undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
-func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, error) {
+func undoable(change *signing.Change, at signing.Context) ([]registry.EffectiveOperation, error) {
 	history := at.Inventory.History
 	now := skew.Read(change.Session.Now(), at.Client).Server // the registry's clock ends the recovery window
 	if change.Unsigned != "" {
@@ -109,7 +109,7 @@ func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, 
 }
 
 // onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
-func onlyUndoable(inv *walletdir.Inventory, able []registry.Standing) (registry.OpID, error) {
+func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) (registry.OpID, error) {
 	switch len(able) {
 	case 0:
 		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: "+
@@ -133,7 +133,7 @@ func onlyUndoable(inv *walletdir.Inventory, able []registry.Standing) (registry.
 // rotation.
 func explainRecovery(session *program.Session, inv *walletdir.Inventory, d *wallet.Draft) {
 	stack := inv.History.Lineage().Stack
-	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
+	at := slices.IndexFunc(stack, func(s registry.EffectiveOperation) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
 		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
 			signing.InOneLine(inv.Did(s.Seq)))

@@ -24,12 +24,12 @@ type ProvedView struct {
 	AsOf   wire.Time `json:"asOf"`
 	Quorum string    `json:"quorum"`
 
-	Status   string             `json:"status,omitzero"` // of a record; "absent" if the log has no entry of it
-	Standing registry.OrgStatus `json:"standing,omitzero"`
-	Head     registry.OpID      `json:"head,omitzero"`
-	Version  registry.OpID      `json:"version,omitzero"`
-	Record   jsontext.Value     `json:"record,omitzero"` // as signed
-	Strands  []provedStrand     `json:"strands,omitempty"`
+	Status    string             `json:"status,omitzero"` // of a record; "absent" if the log has no entry of it
+	OrgStatus registry.OrgStatus `json:"standing,omitzero"`
+	Head      registry.OpID      `json:"head,omitzero"`
+	Version   registry.OpID      `json:"version,omitzero"`
+	Record    jsontext.Value     `json:"record,omitzero"` // as signed
+	Strands   []provedStrand     `json:"strands,omitempty"`
 
 	Grant    *grant.Content `json:"grant,omitzero"` // as signed; About is then its name
 	Warnings []string       `json:"warnings,omitempty"`
@@ -87,8 +87,8 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 	}
 
 	v.AddProved("the log has %s about this subject, whose standing is %d",
-		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Standing)
-	switch merkle.Type(s.Opening.Standing) {
+		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
+	switch merkle.Type(s.Opening.Status) {
 	case merkle.TypeAccepted:
 		v.AddProved("if the subject is a strand, its provider has accepted it")
 	case merkle.TypeWithdrawn:
@@ -101,7 +101,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	s := a.Record(id)
 	v.About = string(id)
 	v.Status = string(s.Status())
-	v.Standing = s.Standing()
+	v.OrgStatus = s.OrgStatus()
 	switch s.Status() {
 	case "":
 		v.Status = "absent"
@@ -121,7 +121,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	operations := s.History().Operations()
 	v.Head = l.Head
 	if l.Kind == registry.Organisation {
-		v.AddProved("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.Standing)
+		v.AddProved("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.OrgStatus)
 		v.AddProved("its own record is %s, and its head is %s", l.Status, l.Head)
 	} else {
 		v.AddProved("the passport is %s, and its head is %s", l.Status, l.Head)

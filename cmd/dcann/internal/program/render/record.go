@@ -150,11 +150,11 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		line("endpoint", "%s (%s)", e.URL, e.Protocol)
 	}
 	for i, u := range s.Uses {
-		standing := "not accredited"
+		status := "not accredited"
 		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
-			standing = "accredited"
+			status = "accredited"
 		}
-		line(program.First(i, "uses"), "%s (%s)", FormatUse(u), standing)
+		line(program.First(i, "uses"), "%s (%s)", FormatUse(u), status)
 	}
 
 	for i, k := range s.Rotation {
