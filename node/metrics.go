@@ -140,12 +140,12 @@ var healthMetrics = []metric{
 }
 
 // emitFaults reports on each ability that a leader needs, such as writing to its disk: 0 is healthy, 1 impaired and 2
-// lost. Status.Sicknesses lists the abilities that are not healthy.
+// lost. Status.HealthFaults lists the abilities that are not healthy.
 func emitFaults(v scrape, emit func(float64, ...string)) {
 	grades := map[wire.Ability]float64{
 		wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0,
 	}
-	for _, s := range v.Sicknesses {
+	for _, s := range v.HealthFaults {
 		grades[s.Ability] = 1 + boolValue(s.Fitness == wire.Unable)
 	}
 	for ability, grade := range grades {

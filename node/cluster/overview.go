@@ -62,7 +62,7 @@ func (c *Cluster) localOverview() wire.Overview {
 		Term:           c.raft.CurrentTerm(),
 		Commit:         max(c.raft.CommitIndex(), c.machine.Applied()),
 		ClusterVersion: c.data.State.ClusterVersion(),
-		Sicknesses:     make(map[string][]wire.Sickness),
+		HealthFaults:   make(map[string][]wire.HealthFault),
 		Removed:        c.self.IsRemoved(),
 	}
 
@@ -91,7 +91,7 @@ func (c *Cluster) localOverview() wire.Overview {
 			addReport(&node, received, overview)
 		}
 		if len(received.Faults) > 0 {
-			overview.Sicknesses[node.Name] = received.Faults
+			overview.HealthFaults[node.Name] = received.Faults
 		}
 		overview.Nodes = append(overview.Nodes, node)
 	}

@@ -58,8 +58,8 @@ type Status struct {
 	ClockOffset time.Duration
 	ClockKnown  bool
 
-	// Sicknesses lists the faults that make this node unhealthy as a leader.
-	Sicknesses []wire.Sickness
+	// HealthFaults lists the faults that make this node unhealthy as a leader.
+	HealthFaults []wire.HealthFault
 
 	// All that follows is counted from the start of this Cluster.
 
@@ -118,7 +118,7 @@ func (c *Cluster) Status() Status {
 		UnderWay: len(proposer.slots),
 		Queued:   len(proposer.queue),
 
-		Sicknesses:       c.health.Assess().All(),
+		HealthFaults:     c.health.Assess().All(),
 		LeaderChanges:    c.follower.leaderChanges.Load(),
 		FitnessHandovers: c.stepDown.Count(),
 		Unwitnessed:      c.publisher.Cosigner.Unwitnessed(),

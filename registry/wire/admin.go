@@ -63,8 +63,8 @@ type Overview struct {
 
 	Nodes []NodeStatus `json:"nodes"` // sorted by name
 
-	// Sicknesses lists the faults of each unhealthy member, by member name.
-	Sicknesses map[string][]Sickness `json:"sicknesses,omitempty"`
+	// HealthFaults lists the faults of each unhealthy member, by member name.
+	HealthFaults map[string][]HealthFault `json:"sicknesses,omitempty"`
 
 	// Warnings lists the problems that the queried node finds with the log, the witnesses, the root zone, and
 	// the members' certificates and settings. SilentWitnesses names the witnesses whose cosignature is missing
@@ -124,13 +124,13 @@ type NodeStatus struct {
 	Unreachable string `json:"unreachable,omitempty"`
 
 	// Lacks is the fault that keeps a joining member from becoming a voter although it has caught up.
-	Lacks Sickness `json:"lacks,omitzero"`
+	Lacks HealthFault `json:"lacks,omitzero"`
 
 	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports (DESIGN 8)
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
 
-	// Fitness is the worst grade among the member's Overview.Sicknesses, or Fit if it has none.
+	// Fitness is the worst grade among the member's Overview.HealthFaults, or Fit if it has none.
 	Fitness Fitness `json:"fitness,omitempty"`
 
 	// Differs says that the member's state did not match at the leader's last comparison. The reference is

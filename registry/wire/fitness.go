@@ -23,8 +23,8 @@ const (
 	AbilityPublish Ability = "publish" // get a checkpoint cosigned and published
 )
 
-// Sickness is a fault that makes a node unhealthy.
-type Sickness struct {
+// HealthFault is a fault that makes a node unhealthy.
+type HealthFault struct {
 	Ability Ability `json:"ability"` // what the node lacks
 	Fitness Fitness `json:"fitness"` // Impaired or Unable
 	Reason  string  `json:"reason"`  // human-readable

@@ -41,7 +41,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 		}
 	})
 
-	if err := testkit.Poll(ctx, sickPatience, testkit.Condition("dcann bench fill makes passports", func() bool {
+	if err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("dcann bench fill makes passports", func() bool {
 		ids, err := os.Stat(t.filled())
 		return err == nil && ids.Size() > 0
 	})); err != nil {
@@ -70,7 +70,7 @@ func (t *trial) filled() string { return filepath.Join(t.dir, "filled.txt") }
 // handovers returns how often each voter has given up leading for its fitness.
 func (t *trial) handovers(ctx context.Context) (map[string]float64, error) {
 	counts := map[string]float64{}
-	return counts, testkit.Poll(ctx, sickPatience, func() (err error) {
+	return counts, testkit.Poll(ctx, unhealthyPatience, func() (err error) {
 		for _, n := range t.fleet.VoterNodes() {
 			if counts[n.Name], err = n.Metric(ctx, "dcann_fitness_handovers_total"); err != nil {
 				return err

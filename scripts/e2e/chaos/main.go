@@ -106,11 +106,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 func parse(args []string, stderr io.Writer) (options, error) {
 	var o options
-	var kinds, sick string
+	var kinds, unhealthy string
 	f := flag.NewFlagSet("chaos", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.Usage = func() {
-		fmt.Fprintf(stderr, usage, strings.Join(names(nemesis.Kinds()), ", "), sicknessNames())
+		fmt.Fprintf(stderr, usage, strings.Join(names(nemesis.Kinds()), ", "), healthFaultNames())
 		f.PrintDefaults()
 	}
 
@@ -124,7 +124,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.Float64Var(&o.rate, "rate", 400, "calls of all clients a second")
 	f.IntVar(&o.desks, "desks", 32, "passports that are worked on at a time, each by three clients")
 	f.StringVar(&kinds, "faults", "", "kinds of faults, by commas, with - for spaces; all that are possible if empty")
-	f.StringVar(&sick, "sick", "", "play these sicknesses, by commas, or all, in place of -d and -faults; needs -netns")
+	f.StringVar(&unhealthy, "sick", "", "play these sicknesses, by commas, or all, in place of -d and -faults; needs -netns")
 	f.DurationVar(&o.hold, "hold", 20*time.Second, "how long each scene of -sick lasts at least")
 	f.BoolVar(&o.goOn, "go-on", false, "go on after the first violation")
 	f.IntVar(&o.minWrites, "min-writes", -1, "acknowledged writes below which the run proves nothing; -1: five for each second")
@@ -139,7 +139,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 
 	var err error
-	if o.scenes, err = parseScenes(sick); err != nil {
+	if o.scenes, err = parseScenes(unhealthy); err != nil {
 		return o, err
 	}
 	if o.scenes != nil {

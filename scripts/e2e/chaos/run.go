@@ -168,8 +168,8 @@ func (t *trial) torment(ctx context.Context) error {
 	waited := !t.goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })
 	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
 		well, cancel := context.WithTimeout(ctx, endPatience)
-		if sick := t.fleet.Well(well); sick != nil && ctx.Err() == nil {
-			t.court.add(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after everything was repaired: %v", endPatience, sick)})
+		if unhealthy := t.fleet.Well(well); unhealthy != nil && ctx.Err() == nil {
+			t.court.add(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after everything was repaired: %v", endPatience, unhealthy)})
 		}
 		cancel()
 	}

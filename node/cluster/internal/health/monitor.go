@@ -122,7 +122,7 @@ func (m *Monitor) Run() {
 		behind := m.Backlog.Fault() != nil // also asked before the assessment, because the backlog can end meanwhile
 		faults := m.Assess().All()
 		if m.Clocks.Warning(AnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
-			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })
+			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 
 		if m.IsRemoved() { // the others refuse its calls, as they should, and it has logged its removal

@@ -2,7 +2,7 @@ package membership
 
 // This file has the last step of a join. The new member starts as a nonvoter, and Join waits until the leader has promoted it.
 // The leader holds a promotion back while the member has a blocker: a fault or a missing setting that would keep it from leading.
-// The API's type for a fault is wire.Sickness.
+// The API's type for a fault is wire.HealthFault.
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 	wasMember := false
 	lastAsked := time.Now()     // when the leader was last asked about the member
 	lastUnblocked := time.Now() // when the leader last named no problem
-	var lastBlocker wire.Sickness
+	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
 		members := c.Data.Members() // committed, unlike Raft.Members
 		if slices.Contains(startup.VotersAmong(members), name) {
@@ -97,7 +97,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 
 // askForBlocker asks the leader what keeps it from promoting a member. The result is zero if nothing does, or if the leader
 // does not answer.
-func (c *Changer) askForBlocker(ctx context.Context, name string) wire.Sickness {
+func (c *Changer) askForBlocker(ctx context.Context, name string) wire.HealthFault {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()
 
@@ -106,11 +106,11 @@ func (c *Changer) askForBlocker(ctx context.Context, name string) wire.Sickness 
 			return node.Lacks
 		}
 	}
-	return wire.Sickness{}
+	return wire.HealthFault{}
 }
 
 // checkBlocker returns Join's error if the blocker has lasted too long, or nil if waiting may still help.
-func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) error {
+func checkBlocker(name string, blocker wire.HealthFault, lasted time.Duration) error {
 	timeout := faultTimeout
 	if blocker.Ability == abilitySettings {
 		timeout = settingsTimeout
@@ -127,7 +127,7 @@ func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) erro
 	return blockedError(kind, name, blocker)
 }
 
-func blockedError(kind registry.Kind, name string, blocker wire.Sickness) error {
+func blockedError(kind registry.Kind, name string, blocker wire.HealthFault) error {
 	return registry.Errorf(kind, "node %s gets no vote: %s. It stays a non-voting member, and is promoted once that is fixed",
 		name, blocker.Reason)
 }

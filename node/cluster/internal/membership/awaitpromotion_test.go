@@ -24,7 +24,7 @@ func TestCheckBlocker(t *testing.T) {
 		{wire.AbilityClock, faultTimeout, registry.Unavailable},
 		{wire.AbilityNetwork, faultTimeout, registry.Unavailable},
 	} {
-		blocker := wire.Sickness{Ability: tt.ability, Reason: "a reason"}
+		blocker := wire.HealthFault{Ability: tt.ability, Reason: "a reason"}
 		if err := checkBlocker("n4", blocker, tt.timeout-1); err != nil {
 			t.Errorf("%s, just before %s: got %v, want nil", tt.ability, tt.timeout, err)
 		}

@@ -37,8 +37,8 @@ func TestFindBlocker(t *testing.T) {
 	t.Parallel()
 	var plain report.Report
 	witnessed := report.Report{Settings: []string{"witnesses"}}
-	slow := report.Report{Faults: []wire.Sickness{{Ability: wire.AbilityStore}}}
-	wrongKey := report.Report{Faults: []wire.Sickness{{Ability: wire.AbilitySign}}}
+	slow := report.Report{Faults: []wire.HealthFault{{Ability: wire.AbilityStore}}}
+	wrongKey := report.Report{Faults: []wire.HealthFault{{Ability: wire.AbilitySign}}}
 
 	for _, tt := range []struct {
 		name           string

@@ -38,10 +38,10 @@ type Report struct {
 	ClockWarning      string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
 	Unlogged          uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log
 
-	Grade     wire.Fitness    `cbor:"14,keyasint,omitempty"` // its overall health
-	Faults    []wire.Sickness `cbor:"15,keyasint,omitempty"`
-	Recovered bool            `cbor:"16,keyasint,omitempty"` // Faults is not empty, but all of them have just ended
-	Suspected []wire.Ability  `cbor:"17,keyasint,omitempty"` // what is slow now, but may not count as a fault yet
+	Grade     wire.Fitness       `cbor:"14,keyasint,omitempty"` // its overall health
+	Faults    []wire.HealthFault `cbor:"15,keyasint,omitempty"`
+	Recovered bool               `cbor:"16,keyasint,omitempty"` // Faults is not empty, but all of them have just ended
+	Suspected []wire.Ability     `cbor:"17,keyasint,omitempty"` // what is slow now, but may not count as a fault yet
 
 	// Settings names the optional settings that the node has and that a leader uses.
 	Settings []string `cbor:"20,keyasint"`

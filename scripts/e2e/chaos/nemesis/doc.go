@@ -12,5 +12,5 @@
 // The seed decides the kinds of faults, their durations and variants, and which follower they strike. It does
 // not decide which node leads.
 //
-// The faults in sicknesses.go belong to no lane. They last until their caller heals them.
+// The faults in health_faults.go belong to no lane. They last until their caller heals them.
 package nemesis

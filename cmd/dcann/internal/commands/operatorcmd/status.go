@@ -194,7 +194,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		if n.Lacks.Reason != "" {
 			_ = program.PrintLine(w, "%s", program.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
 		}
-		for _, s := range o.Sicknesses[n.Name] {
+		for _, s := range o.HealthFaults[n.Name] {
 			grade := string(s.Fitness)
 			if s.Fitness == wire.Unable {
 				grade = "unable to lead"
@@ -209,7 +209,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		}
 	}
 
-	if slices.ContainsFunc(o.Sicknesses[o.Leader], holdsUpProofs) {
+	if slices.ContainsFunc(o.HealthFaults[o.Leader], holdsUpProofs) {
 		_ = program.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
 			program.Visible(o.Leader))
 	}
@@ -225,7 +225,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 }
 
 // holdsUpProofs reports whether a leader with this fault publishes checkpoints late, or not at all.
-func holdsUpProofs(s wire.Sickness) bool {
+func holdsUpProofs(s wire.HealthFault) bool {
 	return s.Ability == wire.AbilitySign || s.Ability == wire.AbilityPublish
 }
 

@@ -54,10 +54,10 @@ n2    a:2      voter   -     -        -    none     -                    -      
 // Only the leader signs checkpoints, so proofs stop only if the leader is the node that cannot sign: n1.
 func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 	t.Parallel()
-	sick := map[string][]wire.Sickness{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
+	unhealthy := map[string][]wire.HealthFault{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
 	for leader, stopped := range map[string]bool{"n1": true, "n2": false, "n3": false} {
 		var out strings.Builder
-		writeOverview(&out, wire.Overview{Leader: leader, Sicknesses: sick})
+		writeOverview(&out, wire.Overview{Leader: leader, HealthFaults: unhealthy})
 		if strings.Contains(out.String(), "proofs of new writes have stopped") != stopped {
 			t.Errorf("leader %s: status is\n%s\nexpected that proofs have stopped: %v", leader, &out, stopped)
 		}

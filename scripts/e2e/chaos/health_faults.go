@@ -20,36 +20,36 @@ import (
 // only after the registry has acknowledged a write and proved it. The pauses depend on the machine: they are printed,
 // and not judged.
 
-// sickPatience only ends a hang.
-const sickPatience = 2 * time.Minute
+// unhealthyPatience only ends a hang.
+const unhealthyPatience = 2 * time.Minute
 
 // scene is a sickness of the leader or of a follower, or the scene named busyScene.
 type scene struct {
 	name string
-	nemesis.Sickness
+	nemesis.HealthFault
 	leader bool
 }
 
 // parseScenes reads the value of -sick.
 func parseScenes(list string) (chosen []scene, _ error) {
 	var all []scene
-	for _, s := range nemesis.Sicknesses {
+	for _, s := range nemesis.HealthFaults {
 		all = append(all, scene{s.Name + "/leader", s, true}, scene{s.Name + "/follower", s, false})
 	}
 	all = append(all, scene{name: busyScene, leader: true})
 	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 		named := slices.DeleteFunc(slices.Clone(all), func(s scene) bool { return name != "all" && name != s.name && name != s.Name })
 		if len(named) == 0 {
-			return nil, fmt.Errorf("-sick %q: expected all, %s, or some of %s", name, busyScene, sicknessNames())
+			return nil, fmt.Errorf("-sick %q: expected all, %s, or some of %s", name, busyScene, healthFaultNames())
 		}
 		chosen = append(chosen, named...)
 	}
 	return chosen, nil
 }
 
-func sicknessNames() string {
+func healthFaultNames() string {
 	var names []string
-	for _, s := range nemesis.Sicknesses {
+	for _, s := range nemesis.HealthFaults {
 		names = append(names, s.Name)
 	}
 	return strings.Join(names, ", ")
@@ -69,7 +69,7 @@ func (t *trial) playScenes(ctx context.Context) error {
 		}
 		fmt.Fprintf(t.stdout, row, s.name, p.writes.longest.Round(100*time.Millisecond), p.proofs.longest.Round(100*time.Millisecond))
 
-		well, cancel := context.WithTimeout(ctx, sickPatience)
+		well, cancel := context.WithTimeout(ctx, unhealthyPatience)
 		t.blame(ctx, "after "+s.name, t.fleet.Well(well))
 		cancel()
 	}
@@ -114,22 +114,22 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 }
 
 // goesOn returns nil if another node leads, and the registry writes and proves after the sickness has lasted for -hold.
-func (t *trial) goesOn(ctx context.Context, s scene, sick *fleet.Node, p *pauses) error {
+func (t *trial) goesOn(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
-	err := testkit.Poll(ctx, sickPatience, testkit.Condition("a fit node leads", func() bool {
+	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a fit node leads", func() bool {
 		leader, _ := t.fleet.Leader(ctx)
-		return s.MayLead || leader != nil && leader != sick
+		return s.MayLead || leader != nil && leader != unhealthy
 	}))
 	if err != nil {
 		return err
 	}
 	since := time.Now()
-	return testkit.Poll(ctx, sickPatience, func() error { return p.servedSince(since) })
+	return testkit.Poll(ctx, unhealthyPatience, func() error { return p.servedSince(since) })
 }
 
 func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Patient, error) {
 	p := nemesis.Patient{Fleet: t.fleet, Leads: leads}
-	err := testkit.Poll(ctx, sickPatience, testkit.Condition("a leader", func() bool {
+	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a leader", func() bool {
 		p.Node, _ = t.fleet.Leader(ctx)
 		return p.Node != nil
 	}))
@@ -154,7 +154,7 @@ func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err
 	if p.client, err = client.New(urls, client.Options{Transport: direct.Transport}); err != nil {
 		return nil, err
 	}
-	return p, testkit.Poll(ctx, sickPatience, func() (err error) {
+	return p, testkit.Poll(ctx, unhealthyPatience, func() (err error) {
 		p.trust, err = trustOf(ctx, p.client)
 		return err
 	})

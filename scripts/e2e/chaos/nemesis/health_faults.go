@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// Sickness is a fault of one voter that lasts until it is healed. The fleet must have wires, disks and clocks.
-type Sickness struct {
+// HealthFault is a fault of one voter that lasts until it is healed. The fleet must have wires, disks and clocks.
+type HealthFault struct {
 	Name    string
 	MayLead bool // a leader can still do its work with it
 	Begin   func(context.Context, Patient) (heal func() error, _ error)
@@ -26,8 +26,8 @@ type Patient struct {
 	Leads bool
 }
 
-// Sicknesses are all lasting faults.
-var Sicknesses = []Sickness{
+// HealthFaults are all lasting faults.
+var HealthFaults = []HealthFault{
 	{Name: "low-disk", Begin: diskWith(fleet.MinFree * 3 / 4)},
 	{Name: "full-disk", Begin: diskWith(0)},
 	{Name: "read-only-disk", Begin: readOnlyDisk},
