@@ -26,7 +26,7 @@ func (c Config) CheckFiles() (problems []error) {
 		collect(firstPolicy(c))
 	}
 	if c.CheckpointKey != "" {
-		collect(openNotary(c))
+		collect(openLogSigner(c))
 	}
 	if c.Witnesses != "" {
 		collect(readWitnesses(c))

@@ -21,7 +21,7 @@ const (
 	// TrialLogHost is the Config.LogHost of a test registry.
 	TrialLogHost = "localhost"
 
-	// guardFile, beside the Raft log, records the last checkpoint that this node signed (see logsigner.Notary.Guard).
+	// guardFile, beside the Raft log, records the last checkpoint that this node signed (see logsigner.Signer.Guard).
 	guardFile = "last-signed"
 )
 
@@ -54,10 +54,10 @@ func (c Config) validateLog() error {
 	return nil
 }
 
-// openNotary loads the checkpoint key and returns the notary that signs with it. Under Config.Dev it creates a
+// openLogSigner loads the checkpoint key and returns the notary that signs with it. Under Config.Dev it creates a
 // missing key. The error's kind is Invalid.
-func openNotary(c Config) (*logsigner.Notary, error) {
-	n := &logsigner.Notary{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
+func openLogSigner(c Config) (*logsigner.Signer, error) {
+	n := &logsigner.Signer{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
 	var err error
 	switch {
 	case n.Key != nil: // Parts.CheckpointSigner replaces the key file

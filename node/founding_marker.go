@@ -29,14 +29,14 @@ type foundingMarkers []string
 func (n *Node) foundingMarkers() (markers foundingMarkers) {
 	c := n.config
 	policyFile, policy, err := readPolicy(c.Policy)
-	keyless := n.notary == nil && !c.clustered()
+	keyless := n.logSigner == nil && !c.clustered()
 	if err != nil || keyless {
 		return nil
 	}
 
 	identity := policyFile
-	if n.notary != nil {
-		identity = fmt.Appendf(nil, "%s/%s %s", n.notary.Host, policy.Country, n.notary.Key.Public().Multikey())
+	if n.logSigner != nil {
+		identity = fmt.Appendf(nil, "%s/%s %s", n.logSigner.Host, policy.Country, n.logSigner.Key.Public().Multikey())
 	}
 	name := fmt.Sprintf("founded-%s-%.4x", policy.Country, sha256.Sum256(identity))
 

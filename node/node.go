@@ -41,7 +41,7 @@ type Node struct {
 	lock      *service.DirLock
 	cert      *service.Certificate    // nil without TLS
 	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
-	notary    *logsigner.Notary       // signs the transparency log; nil without a checkpoint key
+	logSigner *logsigner.Signer       // signs the transparency log; nil without a checkpoint key
 	witnesses *proof.Trust            // outside servers that cosign that log; nil if none is configured
 	transport http.RoundTripper       // for the witnesses of Config.Witnesses
 	zone      *rootZone               // the signed list of all registries; nil if the node follows none

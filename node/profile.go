@@ -80,8 +80,8 @@ func (n *Node) sharedSettings() map[string]string {
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
 		settings["erase-within"] += " (with scrub-every alone)" // which has the tables rewritten more often
 	}
-	if n.notary != nil {
-		settings["checkpoint-key"] = string(n.notary.Key.Public().Multikey())
+	if n.logSigner != nil {
+		settings["checkpoint-key"] = string(n.logSigner.Key.Public().Multikey())
 	}
 	if n.zone != nil {
 		settings["zone-root"] = "set" // different roots of one zone are equally good

@@ -180,7 +180,7 @@ func (n *Node) warnings(s *session) (all []string) {
 	cosigners := n.cosigners(s.store.Log())
 	hasPublished := s.store.Log().Published() != nil // otherwise the witnesses may not have been asked
 	switch trust, _ := n.witnessesOf(n.Country()); {
-	case n.notary != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
+	case n.logSigner != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
 		all = append(all, wire.WarningNoWitness)
 	case trust != nil && hasPublished && !trust.IsQuorum(cosigners):
 		var missing errtext.List
@@ -203,7 +203,7 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	switch {
 	case s.store.Log().Published() != nil:
 		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
-	case n.notary == nil && !n.config.Replica:
+	case n.logSigner == nil && !n.config.Replica:
 		o.Notes = append(o.Notes, "the registry serves no proofs: set 'checkpoint-key' and 'log-host' on all voters")
 	case s.store.Policy() != nil && s.store.ClusterVersion() < state.VersionWithLog:
 		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")

@@ -141,7 +141,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	}
 	c := n.config.cluster(links)
 	c.Version = n.version
-	c.Notary = n.notary
+	c.LogSigner = n.logSigner
 	c.Witnesses = n.witnessesOf
 	c.Profile = n.profile
 	if n.mesh != nil {

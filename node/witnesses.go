@@ -34,7 +34,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 	n.transport = outbound.Reloading(authorities.Value, outbound.NewFailover)
 
 	if n.config.signs() {
-		n.notary, err = openNotary(n.config)
+		n.logSigner, err = openLogSigner(n.config)
 		if err != nil {
 			return err
 		}

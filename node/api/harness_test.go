@@ -68,7 +68,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 
 	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClocks{}}
 	if options.signer != nil {
-		member.Notary = &logsigner.Notary{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
+		member.LogSigner = &logsigner.Signer{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
 	}
 
 	cl, err := cluster.Open(t.Context(), member, store, nil, slog.New(slog.DiscardHandler))

@@ -176,8 +176,8 @@ type Config struct {
 	// CompareEvery is how often a leader compares the states of all members.
 	CompareEvery time.Duration
 
-	// Notary signs the checkpoints of the log. nil: nothing is published while this node leads.
-	Notary *logsigner.Notary
+	// LogSigner signs the checkpoints of the log. nil: nothing is published while this node leads.
+	LogSigner *logsigner.Signer
 
 	// Witnesses returns the trust file that lists the witnesses to ask for cosignatures, or nil if there are none;
 	// see logsigner.NewWitnesses. It returns the same value until the list changes. Default: no witnesses.

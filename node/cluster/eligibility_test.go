@@ -17,8 +17,8 @@ import (
 func TestPromotionRequiresCheckpointKey(t *testing.T) {
 	// Each key is a part of the refusal for that wrong setting.
 	for wantError, misconfigure := range map[string]func(*Config){
-		"lacks the checkpoint-key": func(c *Config) { c.Notary = nil },
-		"would sign as":            func(c *Config) { c.Notary.Key = testkit.Key() },
+		"lacks the checkpoint-key": func(c *Config) { c.LogSigner = nil },
+		"would sign as":            func(c *Config) { c.LogSigner.Key = testkit.Key() },
 	} {
 		t.Run(wantError, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {

@@ -343,7 +343,7 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 		// Begun says that the probed node has data. n2 is a former member, and n4 is not.
 		for _, begun := range []bool{true, false} {
 			m := *n.changer.Prober
-			m.Links = answersProbe{hello: startup.HelloReply{Begun: begun}}
+			m.Links = answersProbe{hello: startup.HelloReply{HasRun: begun}}
 			record, err := peerrpc.Encode(startup.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
 			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 				t.Fatal(err)

@@ -44,7 +44,7 @@ func newCluster(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watc
 		LastContact:       func() time.Time { return c.raft.LastContact() },
 		Event:             cfg.event,
 	}
-	c.duplicates = &membership.Duplicates{Life: life, HasBegun: c.data.HasBegun, CopyError: c.data.CopyError, Others: c.others}
+	c.duplicates = &membership.Duplicates{Life: life, HasRun: c.data.HasRun, CopyError: c.data.CopyError, Others: c.others}
 	c.quarantine = &maintenance.Quarantine{
 		Name:      cfg.Name,
 		Life:      life,
@@ -113,14 +113,14 @@ func (c *Cluster) buildHealth() {
 		Raft:            c.raft,
 	}
 	c.signer = &publish.Signer{
-		Notary:         c.cfg.Notary,
+		LogSigner:      c.cfg.LogSigner,
 		Replica:        c.cfg.Replica,
 		StallTimeout:   c.cfg.LogStall,
 		State:          c.data.State,
 		RecentlyPolled: contacts.RecentlyPolled,
 	}
 	c.witnessProbe = &publish.WitnessProbe{
-		Notary:             c.cfg.Notary,
+		LogSigner:          c.cfg.LogSigner,
 		Witnesses:          c.cfg.Witnesses,
 		Replica:            c.cfg.Replica,
 		Life:               c.life,
@@ -367,21 +367,21 @@ func (c *Cluster) buildMaintenance() {
 
 func (c *Cluster) buildPublishing() {
 	c.objections = &publish.Objections{
-		Notary: c.cfg.Notary,
-		State:  c.data.State,
-		Leader: c.leadership,
+		LogSigner: c.cfg.LogSigner,
+		State:     c.data.State,
+		Leader:    c.leadership,
 		ConfirmLeadership: func(ctx context.Context) error {
 			_, err := c.reads.confirmedCommitIndex(ctx)
 			return err
 		},
 	}
-	if c.cfg.Notary != nil {
-		c.objections.Store = c.cfg.Notary.OpenObjections()
+	if c.cfg.LogSigner != nil {
+		c.objections.Store = c.cfg.LogSigner.OpenObjections()
 	}
 
 	cosigner := &publish.Cosigner{
 		Name:             c.cfg.Name,
-		Notary:           c.cfg.Notary,
+		LogSigner:        c.cfg.LogSigner,
 		Witnesses:        c.cfg.Witnesses,
 		Zone:             c.cfg.Zone,
 		QuorumTimeout:    c.cfg.QuorumWait,
@@ -407,7 +407,7 @@ func (c *Cluster) buildPublishing() {
 	}
 
 	c.publisher = &publish.Publisher{
-		Notary:           c.cfg.Notary,
+		LogSigner:        c.cfg.LogSigner,
 		Timeout:          c.cfg.ProposeTimeout,
 		Event:            c.cfg.event,
 		Life:             c.life,
@@ -516,7 +516,7 @@ func (c *Cluster) newDiscovery() *membership.Discovery {
 		Settings: c.membershipSettings(),
 		Life:     c.life,
 		Raft:     c.raft,
-		HasBegun: c.data.HasBegun,
+		HasRun:   c.data.HasRun,
 		CaughtUp: func() bool { return c.freshness.checkBounded() == nil },
 		Others:   c.others,
 		Reports:  c.reports,

@@ -37,7 +37,7 @@ func (m *keyModule) Sign(text []byte) ([]byte, error) {
 
 // configure lets a node sign with m.
 func (m *keyModule) configure(_ string, c *Config) {
-	c.Notary = &logsigner.Notary{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
+	c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
 }
 
 // mustPublish waits until all running nodes have one checkpoint, which covers the whole journal.

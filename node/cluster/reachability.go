@@ -78,7 +78,7 @@ func (c *Cluster) probe(name string) error {
 	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ReportWait/2)
 	defer cancel()
 
-	err := peerrpc.Ask(ctx, c.others.Links, name, peerrpc.MethodConfirm, peerrpc.None{}, nil)
+	err := peerrpc.Call(ctx, c.others.Links, name, peerrpc.MethodConfirm, peerrpc.None{}, nil)
 	if unreached, ok := errors.AsType[*peerrpc.Unreached](err); ok {
 		return unreached.Cause
 	}

@@ -74,7 +74,7 @@ func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
 			f.server("n2").halt() // without a leader, n1 asks for voters
 			f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
 				hellos.Add(1)
-				return peerrpc.Reply(startup.HelloReply{Begun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
+				return peerrpc.Reply(startup.HelloReply{HasRun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
 			})
 			time.Sleep(15 * time.Second) // virtual time, for several rounds of FindLeader
 

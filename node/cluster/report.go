@@ -113,7 +113,7 @@ func (f *follower) ownReport() report.Report {
 // But the leader compares the list with its own, and does not promote a nonvoter that lacks one of its settings.
 func (f *follower) leaderSettings() []string {
 	var names []string
-	if f.cfg.Notary != nil {
+	if f.cfg.LogSigner != nil {
 		names = append(names, "checkpoint-key and log-host")
 	}
 	if f.cfg.Zone != nil {

@@ -37,8 +37,8 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 			split bool
 		}{
 			"a node that was reset":       {startup.HelloRequest{}, false},
-			"a node that has rejoined":    {startup.HelloRequest{Begun: true, Term: n1.Status().Term}, false},
-			"a node with an unknown term": {startup.HelloRequest{Begun: true}, true},
+			"a node that has rejoined":    {startup.HelloRequest{HasRun: true, Term: n1.Status().Term}, false},
+			"a node with an unknown term": {startup.HelloRequest{HasRun: true}, true},
 		} {
 			if got := n1.others.DetectSplit("n2", test.hello); got != test.split {
 				t.Errorf("a hello from %s shows a split: got %t, want %t", sender, got, test.split)
@@ -47,7 +47,7 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 
 		n1.data.Reaches.Note(map[string]startup.Reach{"n2": n1.data.OwnReach()})
 		n1.data.Reaches.All(n1.raft.Members())
-		if n1.others.DetectSplit("n2", startup.HelloRequest{Begun: true}) {
+		if n1.others.DetectSplit("n2", startup.HelloRequest{HasRun: true}) {
 			t.Error("a node with an unknown term that rejoined and was removed shows a split")
 		}
 	})
@@ -63,11 +63,11 @@ func TestSplitRevealsNothingToUnlistedFormerMember(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		reply, err := n1.handleHello("n9", startup.HelloRequest{Begun: true, Term: 1})
+		reply, err := n1.handleHello("n9", startup.HelloRequest{HasRun: true, Term: 1})
 		if err != nil || !reflect.DeepEqual(reply, startup.HelloReply{LeftBehind: true}) {
 			t.Errorf("with old data: got %+v and %v, want only LeftBehind", reply, err)
 		}
-		for _, hello := range []startup.HelloRequest{{}, {Begun: true}, {Begun: true, Term: 2}} {
+		for _, hello := range []startup.HelloRequest{{}, {HasRun: true}, {HasRun: true, Term: 2}} {
 			if _, err := n1.handleHello("n9", hello); !errors.Is(err, peerrpc.ErrCallerNotMember) {
 				t.Errorf("%+v: got %v, want a rejection", hello, err)
 			}

@@ -90,7 +90,7 @@ func (h *host) configure(c *Config) {
 
 	rewire(c, func(w *wiring) { w.machine = hostMachine{w.machine.(raft.BatchingFSM), h} })
 	if !h.has(keyMissing) {
-		c.Notary = &logsigner.Notary{Host: "registry.example", Key: hostKey{h.key, h}, Guard: h.guard}
+		c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: hostKey{h.key, h}, Guard: h.guard}
 	}
 	if h.witnesses != nil {
 		c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return h.witnesses.trust, h }

@@ -34,7 +34,7 @@ type otherReleaseLinks struct {
 
 // Call implements Links.
 func (l *otherReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method == peerrpc.MethodHello && l.hello.Begun {
+	if method == peerrpc.MethodHello && l.hello.HasRun {
 		return peerrpc.Reply(l.hello, nil)
 	}
 	return l.Links.Call(ctx, name, method, request)
@@ -73,7 +73,7 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 			if name == "n4" {
 				c.Net = otherRelease{
 					c.Net,
-					startup.HelloReply{Begun: true, ClusterVersion: state.MaxClusterVersion + 1, MaxClusterVersion: state.MaxClusterVersion + 1, Version: "to come"},
+					startup.HelloReply{HasRun: true, ClusterVersion: state.MaxClusterVersion + 1, MaxClusterVersion: state.MaxClusterVersion + 1, Version: "to come"},
 				}
 			}
 		})

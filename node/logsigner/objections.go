@@ -97,7 +97,7 @@ type objectionsFile struct {
 }
 
 // OpenObjections loads the stored objections of n. If the file cannot be read, Add returns that error.
-func (n *Notary) OpenObjections() *Objections {
+func (n *Signer) OpenObjections() *Objections {
 	s := &Objections{path: n.Guard + ".objections"}
 	text, err := os.ReadFile(s.path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -19,7 +19,7 @@ import (
 // claim, but not one with a proof. Each step opens the file anew, as after a restart.
 func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	t.Parallel()
-	n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
+	n := &Signer{Guard: filepath.Join(t.TempDir(), "guard")}
 	claim := Objection{Origin: "log", Witness: "w", Key: "key", Size: 9}
 	proved := claim
 	proved.Proved = true
@@ -50,7 +50,7 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
-		n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
+		n := &Signer{Guard: filepath.Join(t.TempDir(), "guard")}
 		path := n.OpenObjections().path
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -84,7 +84,7 @@ func TestGuardFileVersions(t *testing.T) {
 
 	// The fields of Last are epoch, size and the index of the Raft configuration. An unknown version gives nil.
 	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
-		n := &Notary{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
+		n := &Signer{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
 		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {
 			t.Fatal(err)
 		}

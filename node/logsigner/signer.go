@@ -1,5 +1,5 @@
 // Package logsigner signs the checkpoints of a registry's transparency log (DESIGN 11). A checkpoint is the log's origin (its
-// name), size and root hash. Two signed checkpoints that contradict each other are permanent proof of a fork. So a Notary
+// name), size and root hash. Two signed checkpoints that contradict each other are permanent proof of a fork. So a Signer
 // records each checkpoint in a guard file before it signs, and signs only checkpoints that extend the recorded one.
 //
 // Two safeguards come before the guard file: only entries that Raft has committed reach the log, and the leader compares
@@ -30,8 +30,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Notary signs for one node. Only one goroutine at a time may call Sign.
-type Notary struct {
+// Signer signs for one node. Only one goroutine at a time may call Sign.
+type Signer struct {
 	Host  string     // the operator's part of the origin: see CheckHost
 	Key   jws.Signer // Ed25519; read from a file, or in a hardware module
 	Guard string     // path of the guard file, which records the last signed checkpoint; its directory must exist
@@ -73,11 +73,11 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 //   - log does not contain c;
 //   - c has a lower epoch than the last signed checkpoint;
 //   - c has the same epoch as the last signed checkpoint, but does not extend it.
-func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
+func (n *Signer) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
 
 // SignAmong is like Sign, and also records in the guard file which membership the cluster had when c was signed. members is
 // the Raft index of the cluster's configuration, or 0 if it is unknown. Last returns it.
-func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
+func (n *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
 	signer, err := n.signer(c.Origin)
 	if err != nil {
 		return "", err
@@ -107,7 +107,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 }
 
 // guardError explains an error of checkGuard.
-func (n *Notary) guardError(err error) error {
+func (n *Signer) guardError(err error) error {
 	err = fmt.Errorf("the checkpoint was not signed, "+
 		"because the check against this node's record of earlier signatures, %s, failed: %w", n.Guard, err)
 	if cause.MayPass(err) {
@@ -118,7 +118,7 @@ func (n *Notary) guardError(err error) error {
 }
 
 // SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends it, so it can prove no fork.
-func (n *Notary) SignEmpty(origin string) (string, error) {
+func (n *Signer) SignEmpty(origin string) (string, error) {
 	signer, err := n.signer(origin)
 	if err != nil {
 		return "", err
@@ -129,7 +129,7 @@ func (n *Notary) SignEmpty(origin string) (string, error) {
 }
 
 // Signed returns the size of the last checkpoint that this node has signed in the given epoch, or 0.
-func (n *Notary) Signed(epoch uint64) int64 {
+func (n *Signer) Signed(epoch uint64) int64 {
 	if last := n.Last(); last != nil && last.Epoch == epoch {
 		return last.Size
 	}
@@ -145,7 +145,7 @@ type Last struct {
 
 // Last returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign
 // reports that error. It may be called from any goroutine.
-func (n *Notary) Last() *Last {
+func (n *Signer) Last() *Last {
 	c, members, err := n.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -153,7 +153,7 @@ func (n *Notary) Last() *Last {
 	return &Last{c.Epoch, c.Size, members}
 }
 
-func (n *Notary) signer(origin string) (note.Signer, error) {
+func (n *Signer) signer(origin string) (note.Signer, error) {
 	key, err := VerifierKey(origin, n.Key.Public())
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ const (
 type newerGuard struct{ error }
 
 // readGuard parses the guard file. members is 0 if the second line is missing.
-func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) {
+func (n *Signer) readGuard() (last proof.Checkpoint, members uint64, err error) {
 	text, err := os.ReadFile(n.Guard)
 	var root string
 	if err == nil {
@@ -199,7 +199,7 @@ func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) 
 }
 
 // checkGuard returns an error if signing c could contradict the checkpoint in the guard file.
-func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
+func (n *Signer) checkGuard(c proof.Checkpoint, log Log) error {
 	last, _, err := n.readGuard()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -83,7 +83,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 			key := &countingSigner{Signer: private}
 			guard := filepath.Join(t.TempDir(), "guard")
 			last := proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}
-			_, err := (&Notary{Key: private, Guard: guard}).Sign(last, honest)
+			_, err := (&Signer{Key: private, Guard: guard}).Sign(last, honest)
 			if err == nil && tc.damage != nil {
 				err = tc.damage(guard)
 			}
@@ -92,7 +92,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 			}
 
 			next := proof.Checkpoint{Origin: origin, Epoch: tc.epoch, Size: tc.size, Root: merkle.Hash{tc.root}}
-			signed, err := (&Notary{Key: key, Guard: guard}).Sign(next, tc.log)
+			signed, err := (&Signer{Key: key, Guard: guard}).Sign(next, tc.log)
 			if tc.refusal != "" {
 				if err == nil || !strings.Contains(err.Error(), tc.refusal) || key.signatures > 0 {
 					t.Fatalf("%d signatures, %v, want none, and %q", key.signatures, err, tc.refusal)
@@ -123,7 +123,7 @@ func (l starvedLog) Holds(size int64, root merkle.Hash) error {
 
 func TestSystemErrorAdvisesNoReset(t *testing.T) {
 	log := fakeLog{5: {5}, 6: {6}}
-	n := &Notary{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
+	n := &Signer{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
 	sign := func(size int64, in Log) error {
 		_, err := n.Sign(proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log[size]}, in)
 		return err

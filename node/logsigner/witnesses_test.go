@@ -160,7 +160,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",
 			rogue.Must(VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
 
-		signed := rogue.Must((&Notary{Key: logKey}).SignEmpty(origin))
+		signed := rogue.Must((&Signer{Key: logKey}).SignEmpty(origin))
 		ws := NewWitnesses(trust, roundTripper(func(r *http.Request) *http.Response {
 			if r.URL.Host == "far" {
 				if res := far(); res != nil {

@@ -195,9 +195,9 @@ func Decode(data []byte, v any) error {
 	return nil
 }
 
-// Ask calls method on the named node, and decodes the answer into reply, which may be nil. If no answer arrives, the
+// Call calls method on the named node, and decodes the answer into reply, which may be nil. If no answer arrives, the
 // error is an *Unreached. A call may take as long as ctx allows, but it fails if the node answers no ping for 20 s.
-func Ask(ctx context.Context, links Links, name, method string, request, reply any) error {
+func Call(ctx context.Context, links Links, name, method string, request, reply any) error {
 	data, err := Encode(request)
 	if err != nil {
 		return err

@@ -193,12 +193,12 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 			missing.Add(fmt.Sprintf("%s (%v)", reply.Peer.Name, reply.Err), nil)
 		case reply.Err != nil:
 			missing.Add(reply.Peer.Name, reply.Err)
-		case reply.Hello.Begun && reply.Hello.ClusterVersion > state.MaxClusterVersion:
+		case reply.Hello.HasRun && reply.Hello.ClusterVersion > state.MaxClusterVersion:
 			return "", false, registry.Errorf(registry.Invalid,
 				"node %s, which runs version %s, is at cluster version %d, but this node's version %s supports only up to %d: "+
 					"upgrade this node first",
 				reply.Peer.Name, reply.Hello.Version, reply.Hello.ClusterVersion, b.cfg.Version, state.MaxClusterVersion)
-		case reply.Hello.Begun:
+		case reply.Hello.HasRun:
 			runningPeer = reply.Peer.Name
 			refusals = append(refusals, fmt.Sprintf("%s: %v", reply.Peer.Name, reply.refused))
 			if errors.Is(reply.refused, registry.Forbidden) {
@@ -269,7 +269,7 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 // requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.
 func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) Answer {
 	reply := Greeting(b.sendHello).askForVoters(ctx, p)
-	if reply.Err != nil || !reply.Hello.Begun || reply.Hello.ClusterVersion > state.MaxClusterVersion {
+	if reply.Err != nil || !reply.Hello.HasRun || reply.Hello.ClusterVersion > state.MaxClusterVersion {
 		return reply
 	}
 

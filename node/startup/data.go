@@ -70,8 +70,8 @@ func (d *Data) empty() (bool, error) {
 	return index == 0 && last == 0, err
 }
 
-// HasBegun reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
-func (d *Data) HasBegun() (bool, error) {
+// HasRun reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
+func (d *Data) HasRun() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
 	return max(index, last) > bootstrapIndex, err

@@ -11,8 +11,8 @@ import (
 
 // HelloRequest describes the sender of a hello call.
 type HelloRequest struct {
-	// Begun is true if the sender is a member of a cluster that has run, and expects the receiver to be a member too.
-	Begun bool `cbor:"1,keyasint,omitempty"`
+	// HasRun is true if the sender is a member of a cluster that has run, and expects the receiver to be a member too.
+	HasRun bool `cbor:"1,keyasint,omitempty"`
 	// Address is the sender's address.
 	Address string `cbor:"2,keyasint,omitempty"`
 	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
@@ -23,7 +23,7 @@ type HelloRequest struct {
 
 // HelloReply describes the receiver of a hello call, and what it knows about the caller.
 type HelloReply struct {
-	Begun   bool           `cbor:"1,keyasint"` // the node has entries after the bootstrap entry
+	HasRun  bool           `cbor:"1,keyasint"` // the node has entries after the bootstrap entry
 	Nodes   []peerrpc.Peer `cbor:"2,keyasint"` // the founding members in the node's settings
 	Replica bool           `cbor:"3,keyasint"`
 
@@ -53,19 +53,19 @@ type HelloReply struct {
 
 // Introduce builds the reply to a hello from the node named from.
 func (o *Others) Introduce(from string) (HelloReply, error) {
-	begun, err := o.data.HasBegun()
+	hasRun, err := o.data.HasRun()
 	if err != nil {
 		return HelloReply{}, err
 	}
 
 	restored, err := o.data.restoreRecord()
 	answer := HelloReply{
-		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
+		HasRun: hasRun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
 		ClusterVersion: o.data.State.ClusterVersion(), MaxClusterVersion: state.MaxClusterVersion, Version: o.cfg.Version, Voters: o.learned.all(),
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
-	if answer.Begun {
+	if answer.HasRun {
 		answer.Voters = o.voters()
 		_, answer.Changed = o.data.CommittedMembers()
 	}

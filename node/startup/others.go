@@ -94,7 +94,7 @@ func (o *Others) Call(ctx context.Context, name, method string, request, reply a
 	stop := context.AfterFunc(o.ctx, cancel)
 	defer stop()
 
-	err := peerrpc.Ask(ctx, o.Links, name, method, request, reply)
+	err := peerrpc.Call(ctx, o.Links, name, method, request, reply)
 	if !errors.Is(ctx.Err(), context.Canceled) { // a cancelled call says nothing about the peer
 		o.outages.record(name, err)
 	}

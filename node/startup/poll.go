@@ -32,12 +32,12 @@ type Answer struct {
 
 // Hello sends a HelloRequest to p. begun is true if this node is a member of a cluster that has run, and expects p to be a
 // member too.
-func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, begun bool) Answer {
+func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) Answer {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
 
-	request := HelloRequest{Begun: begun, Address: o.cfg.Address, Process: o.Process}
-	if begun {
+	request := HelloRequest{HasRun: hasRun, Address: o.cfg.Address, Process: o.Process}
+	if hasRun {
 		request.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
 	}
 
@@ -48,7 +48,7 @@ func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, begun bool) Answer {
 		o.split.add(warning)
 		o.leftBehind.add(warning)
 	}
-	if answer.Hello.LeftBehind && !answer.Hello.Begun {
+	if answer.Hello.LeftBehind && !answer.Hello.HasRun {
 		answer.Err = peerrpc.ErrCallerNotMember // the peer has withheld its status, and must not count as empty
 	}
 	return answer
@@ -72,7 +72,7 @@ func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
 
 	return o.pollNodes(ctx, peers, func(ctx context.Context, p peerrpc.Peer) Answer {
 		answer := greet(ctx, p)
-		if answer.Hello.Begun && o.isCurrent(answer.Hello.Changed) { // a node that is behind may name removed voters
+		if answer.Hello.HasRun && o.isCurrent(answer.Hello.Changed) { // a node that is behind may name removed voters
 			answer.others = answer.Hello.Voters
 		}
 		return answer
@@ -104,7 +104,7 @@ func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer, ask func(c
 	for pending := askAll(peers); pending > 0; pending-- {
 		answer := <-answers
 		replies = append(replies, answer)
-		if answer.Hello.Begun {
+		if answer.Hello.HasRun {
 			o.reported.add(answer.others, answer.Hello.Changed)
 		}
 		if answer.admitted {
@@ -124,7 +124,7 @@ func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer, ask func(c
 // both NotMember and IsMember are false.
 type View struct {
 	Name      string
-	Begun     bool   // the peer answered, its cluster has run, and its data are not an outdated copy
+	HasRun    bool   // the peer answered, its cluster has run, and its data are not an outdated copy
 	leader    string // the leader, as far as the peer knows
 	NotMember bool   // the peer says that the caller is not a member
 	IsMember  bool   // the peer says that the caller is a member
@@ -154,8 +154,8 @@ func (o *Others) AskViews(ctx context.Context, peers []peerrpc.Peer, greet Greet
 // askView turns a peer's answer to a hello into a View. If the peer has usable data, askView requests its cluster
 // overview. A peer gives that only to members, so success or refusal shows whether it counts this node as a member.
 func (o *Others) askView(ctx context.Context, answer Answer) View {
-	view := View{Name: answer.Peer.Name, Begun: answer.Err == nil && answer.Hello.Begun && !answer.Hello.Forgot}
-	if view.Begun {
+	view := View{Name: answer.Peer.Name, HasRun: answer.Err == nil && answer.Hello.HasRun && !answer.Hello.Forgot}
+	if view.HasRun {
 		var overview struct { // the part of wire.Overview that is needed here
 			Leader string `json:"leader"`
 		}

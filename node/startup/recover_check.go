@@ -39,7 +39,7 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	var signsOfLife []string // signs that the cluster is running without this node
 	voters := VotersAmong(conf)
 	for _, view := range b.others.AskViews(ctx, peers, b.sendHello) {
-		if !view.Begun {
+		if !view.HasRun {
 			continue
 		}
 		withData = append(withData, view.Name)

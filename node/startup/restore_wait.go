@@ -57,7 +57,7 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 	// start too. Checking them again could block forever: a member may have lost its data and its record since then.
 	for _, reply := range replies {
 		remote := reply.Hello.Restored
-		sameBackup := reply.Err == nil && reply.Hello.Begun && fromSameBackup(remote)
+		sameBackup := reply.Err == nil && reply.Hello.HasRun && fromSameBackup(remote)
 		if sameBackup && bytes.Equal(remote.With[b.cfg.Name], local.Life) {
 			return remote.With, "", nil
 		}
@@ -69,12 +69,12 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 		name := reply.Peer.Name
 		other := reply.Hello
 		switch remote := other.Restored; {
-		case (reply.Err != nil || !other.Begun) && !b.others.isConfigured(name):
+		case (reply.Err != nil || !other.HasRun) && !b.others.isConfigured(name):
 			missing.Add(name+" (the setting node listed it at the restore, which fixed the members. To start without it, "+
 				"stop each restored node, run dcann cluster reset, and restore again)", reply.Err)
 		case reply.Err != nil:
 			missing.Add(name, reply.Err)
-		case !other.Begun: // an empty node
+		case !other.HasRun: // an empty node
 			missing.Add(name+" (it has no data: restore the same backup there)", nil)
 		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
 			return nil, "", registry.Errorf(registry.Invalid,

@@ -64,7 +64,7 @@ func (o *Others) AdoptSplitWarning(warning string) {
 // DetectSplit reports whether a hello comes from a node that a recovery left behind, and that still has its old data.
 func (o *Others) DetectSplit(from string, hello HelloRequest) bool {
 	recovery := o.RecoveryWithout(from)
-	if recovery == nil || !hello.Begun {
+	if recovery == nil || !hello.HasRun {
 		return false
 	}
 

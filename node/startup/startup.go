@@ -122,7 +122,7 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 // hello serves the hello call. q.Begun means that the caller is a member of a running cluster that expects this node. This
 // node then remembers the caller's address, and polls the caller along with the nodes in its settings.
 func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
-	if q.Begun {
+	if q.HasRun {
 		b.others.learned.add([]peerrpc.Peer{{Name: from, Address: q.Address}})
 	}
 	answer, err := b.others.Introduce(from)
@@ -132,8 +132,8 @@ func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 
 // sendHello sends a hello to p, as a node that has not started Raft.
 func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) Answer {
-	const begun = false // this node does not speak for a running cluster
-	return b.others.Hello(ctx, p, begun)
+	const hasRun = false // this node does not speak for a running cluster
+	return b.others.Hello(ctx, p, hasRun)
 }
 
 // checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must

@@ -35,7 +35,7 @@ type Discovery struct {
 
 	Life     *lifecycle.Lifetime
 	Raft     Raft
-	HasBegun func() (bool, error) // reports whether this node's cluster has ever run
+	HasRun   func() (bool, error) // reports whether this node's cluster has ever run
 	CaughtUp func() bool          // reports whether this node has applied what a leader had committed a moment ago
 	Others   KnownNodes
 	Reports  *report.Table
@@ -77,7 +77,7 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 
 	var sayRemoved, sayMember int
 	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
-		if !view.Begun || !slices.Contains(voters, view.Name) { // only voters that have data count
+		if !view.HasRun || !slices.Contains(voters, view.Name) { // only voters that have data count
 			continue
 		}
 		if view.NotMember {
@@ -124,7 +124,7 @@ func (d *Discovery) Announce() {
 // The candidates are the current members, and the founding members that the settings list. A founding member is called even
 // after its removal from the cluster, because it could still start with an empty disk and bootstrap a second cluster.
 func (d *Discovery) silentNodes() []string {
-	if begun, err := d.HasBegun(); err != nil || !begun {
+	if hasRun, err := d.HasRun(); err != nil || !hasRun {
 		return nil // there is no cluster to announce
 	}
 	leader := d.Raft.LeaderName()

@@ -12,7 +12,7 @@ import (
 
 // Greeter sends and answers hellos, the calls outside Raft with which nodes describe themselves. startup.Others implements it.
 type Greeter interface {
-	Hello(ctx context.Context, peer peerrpc.Peer, begun bool) startup.Answer
+	Hello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.Answer
 	Introduce(from string) (startup.HelloReply, error)
 	Believes(name string) bool
 }
@@ -24,7 +24,7 @@ type Greeter interface {
 // Any other gets peerrpc.ErrTwin, and stops. Duplicates is safe for concurrent use.
 type Duplicates struct {
 	Life      *lifecycle.Lifetime
-	HasBegun  func() (bool, error) // reports whether this node's cluster has ever run
+	HasRun    func() (bool, error) // reports whether this node's cluster has ever run
 	CopyError func() error         // returns the error with which a duplicate stops
 	Others    Greeter
 
@@ -90,12 +90,12 @@ func (d *Duplicates) FailIfDuplicate(err error) {
 
 // Hello sends a hello to another node, and fails this node if the reply calls it a duplicate. It is a startup.Greeting.
 func (d *Duplicates) Hello(ctx context.Context, peer peerrpc.Peer) startup.Answer {
-	begun, err := d.HasBegun()
+	hasRun, err := d.HasRun()
 	if err != nil {
 		return startup.Answer{Peer: peer, Err: err}
 	}
 
-	answer := d.Others.Hello(ctx, peer, begun)
+	answer := d.Others.Hello(ctx, peer, hasRun)
 	if d.Others.Believes(peer.Name) { // removed founders get hellos too
 		d.FailIfDuplicate(answer.Err)
 	}

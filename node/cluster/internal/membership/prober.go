@@ -15,7 +15,7 @@ import (
 const probeTimeout = 5 * time.Second
 
 // Prober examines a node that is joining, for the Changer. It sends the node a hello, a call outside Raft whose reply states the
-// node's release and settings, and whether it has data (HelloReply.Begun). Prober is safe for concurrent use.
+// node's release and settings, and whether it has data (HelloReply.HasRun). Prober is safe for concurrent use.
 type Prober struct {
 	Raft           Raft
 	Links          peerrpc.Links // nil on a standalone node
@@ -37,7 +37,7 @@ func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 	switch {
 	case answer.Err != nil:
 		return peerrpc.Unavailable("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
-	case !answer.Hello.Begun:
+	case !answer.Hello.HasRun:
 		return peerrpc.Unavailable("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
 	}
 	return nil
@@ -57,7 +57,7 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 	case err != nil:
 		return peerrpc.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
 			name, request.Address, err)
-	case hello.Begun && p.isFormerMember(name):
+	case hello.HasRun && p.isFormerMember(name):
 		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
 			"and still has its old data: stop it, empty it (dcann cluster reset --config FILE), start it and join it", name)
 	case hello.MaxClusterVersion < p.ClusterVersion():

@@ -155,7 +155,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer)
 	latest := ownIndex
 	for _, answer := range answers {
 		// Begun says that the node has data, and Changed is the index of its latest committed configuration.
-		if answer.Err != nil || !answer.Hello.Begun || answer.Hello.Changed <= latest {
+		if answer.Err != nil || !answer.Hello.HasRun || answer.Hello.Changed <= latest {
 			continue
 		}
 
@@ -180,7 +180,7 @@ func majorityAnswered(self string, voters []string, answers []startup.Answer) bo
 		if answer.Err != nil || !slices.Contains(voters, answer.Peer.Name) {
 			continue
 		}
-		hasData := answer.Hello.Begun || answer.Hello.Founded
+		hasData := answer.Hello.HasRun || answer.Hello.Founded
 		rolledBack := answer.Hello.Forgot
 		if hasData && !rolledBack {
 			count++

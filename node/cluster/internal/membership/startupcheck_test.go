@@ -41,19 +41,19 @@ func TestMajorityAnswered(t *testing.T) {
 		err   error
 		want  bool
 	}{
-		{name: "a voter with data", from: "n2", hello: startup.HelloReply{Begun: true}, want: true},
+		{name: "a voter with data", from: "n2", hello: startup.HelloReply{HasRun: true}, want: true},
 		{name: "a voter with the founding entry", from: "n2", hello: startup.HelloReply{Founded: true}, want: true},
 		{name: "a voter without data", from: "n2", hello: startup.HelloReply{}, want: false},
-		{name: "a voter that was rolled back", from: "n2", hello: startup.HelloReply{Begun: true, Forgot: true}, want: false},
-		{name: "a failed call", from: "n2", hello: startup.HelloReply{Begun: true}, err: errors.New("timeout"), want: false},
-		{name: "a nonvoter", from: "replica", hello: startup.HelloReply{Begun: true}, want: false},
+		{name: "a voter that was rolled back", from: "n2", hello: startup.HelloReply{HasRun: true, Forgot: true}, want: false},
+		{name: "a failed call", from: "n2", hello: startup.HelloReply{HasRun: true}, err: errors.New("timeout"), want: false},
+		{name: "a nonvoter", from: "replica", hello: startup.HelloReply{HasRun: true}, want: false},
 		{
 			name: "the cluster has grown",
-			from: "n2", hello: startup.HelloReply{Begun: true, Changed: ownConfigIndex + 1, Voters: five}, want: false,
+			from: "n2", hello: startup.HelloReply{HasRun: true, Changed: ownConfigIndex + 1, Voters: five}, want: false,
 		},
 		{
 			name: "the cluster was larger before",
-			from: "n2", hello: startup.HelloReply{Begun: true, Changed: ownConfigIndex - 1, Voters: five}, want: true,
+			from: "n2", hello: startup.HelloReply{HasRun: true, Changed: ownConfigIndex - 1, Voters: five}, want: true,
 		},
 	} {
 		answers := []startup.Answer{{Peer: peerrpc.Peer{Name: tt.from}, Hello: tt.hello, Err: tt.err}}

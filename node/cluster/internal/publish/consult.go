@@ -150,7 +150,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 	// published checkpoint has another key, or there is none, sign the checkpoint of size 0, which contradicts no log.
 	var err error
 	if last.Key != key {
-		c.consultation.Empty, err = c.Notary.SignEmpty(first.Origin)
+		c.consultation.Empty, err = c.LogSigner.SignEmpty(first.Origin)
 	}
 	return err
 }

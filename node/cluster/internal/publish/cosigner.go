@@ -42,7 +42,7 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Only the Sealer's goroutine uses a Cosigner. The exceptions are Unwitnessed and Failure, which any goroutine may call.
 type Cosigner struct {
 	Name          string // of this node
-	Notary        *logsigner.Notary
+	LogSigner     *logsigner.Signer
 	Witnesses     WitnessFunc   // nil if none are configured
 	Zone          ZoneFunc      // nil if the node follows no root zone (the signed list of all registries)
 	QuorumTimeout time.Duration // after this wait, a checkpoint is published without a quorum of cosignatures

@@ -57,23 +57,23 @@ func newEmptyNode(t *testing.T) *testNode {
 }
 
 func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *Publisher {
-	signer := &logsigner.Notary{Host: "registry.example", Key: testkit.Key(), Guard: filepath.Join(n.t.TempDir(), "guard")}
+	signer := &logsigner.Signer{Host: "registry.example", Key: testkit.Key(), Guard: filepath.Join(n.t.TempDir(), "guard")}
 	members := func() ([]raft.Server, uint64) { return n.Members().Servers, n.configIndex }
 	objections := &Objections{
-		Notary: signer, Store: signer.OpenObjections(), State: store, Leader: n,
+		LogSigner: signer, Store: signer.OpenObjections(), State: store, Leader: n,
 		ConfirmLeadership: func(context.Context) error { return nil },
 	}
 
 	return &Publisher{
-		Notary: signer, Timeout: time.Minute, Life: life, State: store, CommittedMembers: members, Leader: n,
-		Signer: &Signer{Notary: signer, State: store, StallTimeout: time.Hour},
+		LogSigner: signer, Timeout: time.Minute, Life: life, State: store, CommittedMembers: members, Leader: n,
+		Signer: &Signer{LogSigner: signer, State: store, StallTimeout: time.Hour},
 		RootCheck: &RootCheck{
 			Name: "a", Timeout: time.Minute, Life: life, Raft: n, State: store, Others: n, Objections: objections,
 			WaitIndex:  func(context.Context, uint64) error { return nil },
 			Quarantine: func(reason error) { n.quarantined = reason },
 		},
 		Cosigner: &Cosigner{
-			Name: "a", Notary: signer, Life: life, State: store, Others: n, Objections: objections, Leader: n,
+			Name: "a", LogSigner: signer, Life: life, State: store, Others: n, Objections: objections, Leader: n,
 			CommittedMembers: members,
 		},
 	}
@@ -118,7 +118,7 @@ func (n *testNode) createPassport() {
 func (n *testNode) seal() {
 	n.Life.Wait() // for late calls, which read n.replies
 	n.apply(state.SealProposal())
-	n.next, _ = n.State.Log().Unpublished(n.Notary.Host)
+	n.next, _ = n.State.Log().Unpublished(n.LogSigner.Host)
 
 	reply := RootReply{Size: n.next.Size, Root: n.next.Root}
 	n.replies = map[string]RootReply{"b": reply, "c": reply}
@@ -143,7 +143,7 @@ func (n *testNode) publishNext() error { return n.signAndPropose(n.t.Context(), 
 // wantSigned checks whether the notary has signed the latest seal.
 func (n *testNode) wantSigned(want bool) {
 	n.t.Helper()
-	if got := n.Notary.Signed(n.next.Epoch) == n.next.Size; got != want {
+	if got := n.LogSigner.Signed(n.next.Epoch) == n.next.Size; got != want {
 		n.t.Errorf("checkpoint of size %d is signed: got %t, want %t", n.next.Size, got, want)
 	}
 }

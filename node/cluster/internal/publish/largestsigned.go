@@ -30,7 +30,7 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 		size = published.Size
 	}
 	if c.Others.Alone() {
-		return max(size, c.Notary.Signed(epoch)), true
+		return max(size, c.LogSigner.Signed(epoch)), true
 	}
 
 	servers, configIndex := c.CommittedMembers()
@@ -66,7 +66,7 @@ func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*logsig
 	defer cancel()
 
 	index, _ := c.State.Applied()
-	all := []*logsigner.Last{c.Notary.Last()}
+	all := []*logsigner.Last{c.LogSigner.Last()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
 
 	replies := make(chan *logsigner.Last, len(others))

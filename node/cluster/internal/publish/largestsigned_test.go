@@ -93,7 +93,7 @@ func TestSignAgainKeepsRecordedConfiguration(t *testing.T) {
 
 	n.configIndex = 9
 	noError(t, n.Signer.signAgain(n.next))
-	if got := n.Notary.Last().Members; got != 7 {
+	if got := n.LogSigner.Last().Members; got != 7 {
 		t.Errorf("recorded configuration index: got %d, want 7", got)
 	}
 }

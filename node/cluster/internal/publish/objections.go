@@ -19,10 +19,10 @@ import (
 //
 // Objections are stored on disk, and shared among the voters. The type is safe for concurrent use.
 type Objections struct {
-	Notary *logsigner.Notary     // nil if this node has no checkpoint key
-	Store  *logsigner.Objections // nil if Notary is nil
-	State  *state.Store
-	Leader Leader
+	LogSigner *logsigner.Signer     // nil if this node has no checkpoint key
+	Store     *logsigner.Objections // nil if Notary is nil
+	State     *state.Store
+	Leader    Leader
 
 	// ConfirmLeadership returns nil if a majority confirms that this node leads.
 	ConfirmLeadership func(ctx context.Context) error
@@ -91,7 +91,7 @@ func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objectio
 // due, from the last published one. It returns "" while there is neither.
 func (o *Objections) origin() string {
 	log := o.State.Log()
-	next, due := log.Unpublished(o.Notary.Host)
+	next, due := log.Unpublished(o.LogSigner.Host)
 	if published := log.Published(); !due && published != nil {
 		return published.Origin
 	}

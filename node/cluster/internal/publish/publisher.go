@@ -23,9 +23,9 @@ const failureLogInterval = time.Minute
 //
 // Only the Sealer's goroutine publishes. HandleRoot (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
-	Notary  *logsigner.Notary // nil if this node has no checkpoint key
-	Timeout time.Duration     // for proposing the checkpoint
-	Event   event.Reporter
+	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
+	Timeout   time.Duration     // for proposing the checkpoint
+	Event     event.Reporter
 
 	Life             *lifecycle.Lifetime
 	State            *state.Store
@@ -45,14 +45,14 @@ type Publisher struct {
 func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) bool {
 	log := p.State.Log()
 	// Without a key there is nothing to retry. That is a failure only if the registry has published checkpoints before.
-	if p.Notary == nil {
+	if p.LogSigner == nil {
 		if log.Published() != nil {
 			p.logFailure(errNoKey)
 		}
 		return true
 	}
 
-	checkpoint, due := log.Unpublished(p.Notary.Host)
+	checkpoint, due := log.Unpublished(p.LogSigner.Host)
 	if !due {
 		return true
 	}
@@ -73,7 +73,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 
 // signAndPropose takes one checkpoint through all steps: check, sign, cosign and commit.
 func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) error {
-	key, err := logsigner.VerifierKey(checkpoint.Origin, p.Notary.Key.Public())
+	key, err := logsigner.VerifierKey(checkpoint.Origin, p.LogSigner.Key.Public())
 	if err != nil {
 		return err
 	}

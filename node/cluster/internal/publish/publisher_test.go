@@ -73,7 +73,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	n.seal()
-	n.Notary.Key = testkit.Key()
+	n.LogSigner.Key = testkit.Key()
 
 	if err := n.publishNext(); err == nil || !strings.Contains(err.Error(), "key is not allowed") {
 		t.Errorf("publishing: got %v, want a refusal of the key", err)
@@ -84,7 +84,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 // A restore changes the log's name, so the policy's checkpoint keys no longer apply. Every voter says so, but none is unhealthy.
 func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	n := newEmptyNode(t)
-	otherLog, err := logsigner.VerifierKey("registry.example/xz/7", n.Notary.Key.Public())
+	otherLog, err := logsigner.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
 	noError(t, err)
 	n.raiseClusterVersion()
 	n.installPolicy(otherLog)

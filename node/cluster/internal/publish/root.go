@@ -62,8 +62,8 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 
 	// The caller takes Signed as the largest checkpoint that this node has signed. That would be wrong if this node signed
 	// another one a moment later. So a node that may still sign leaves Signed nil, which means "cannot tell".
-	if request.WantSigned && p.Notary != nil && !p.maySign() {
-		reply.Signed = p.Notary.Last()
+	if request.WantSigned && p.LogSigner != nil && !p.maySign() {
+		reply.Signed = p.LogSigner.Last()
 	}
 	return reply, nil
 }

@@ -30,7 +30,7 @@ var errNoKey = errors.New("this node has no checkpoint-key: " +
 //
 // Only the Sealer's goroutine signs and probes. Fault and Slow are safe for concurrent use.
 type Signer struct {
-	Notary       *logsigner.Notary // nil if this node has no checkpoint key
+	LogSigner    *logsigner.Signer // nil if this node has no checkpoint key
 	Replica      bool
 	StallTimeout time.Duration // how long signing may be slow before that is a fault
 	State        *state.Store
@@ -64,15 +64,15 @@ func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
 // sign returns the signed text of a checkpoint. configIndex is the index of the current Raft configuration, which the notary
 // records with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
-	note, err := s.timedNotary().SignAmong(checkpoint, s.State.Log(), configIndex)
+	note, err := s.timedLogSigner().SignAmong(checkpoint, s.State.Log(), configIndex)
 	s.signErr.Set(err)
 	return note, err
 }
 
-// timedNotary returns a copy of the notary whose signatures are measured in s.latency.
-func (s *Signer) timedNotary() *logsigner.Notary {
-	timed := *s.Notary
-	timed.Key = timedKey{Signer: s.Notary.Key, latency: &s.latency}
+// timedLogSigner returns a copy of the notary whose signatures are measured in s.latency.
+func (s *Signer) timedLogSigner() *logsigner.Signer {
+	timed := *s.LogSigner
+	timed.Key = timedKey{Signer: s.LogSigner.Key, latency: &s.latency}
 	return &timed
 }
 
@@ -106,7 +106,7 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 	s.keyProbedAt = time.Now()
-	_, err := s.timedNotary().SignEmpty(s.Notary.Host + "/probe") // no real log has this origin
+	_, err := s.timedLogSigner().SignEmpty(s.LogSigner.Host + "/probe") // no real log has this origin
 	s.probeErr.Set(err)
 
 	// Only a successful real signature clears signErr, and only a leader makes those. So a former leader would keep its last
@@ -124,10 +124,10 @@ func (s *Signer) probe(isLeader bool) {
 // current index as proof that a leader has signed under the current configuration (largestsigned.go), and this node does not lead.
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
-	if last := s.Notary.Last(); last != nil && last.Epoch == checkpoint.Epoch {
+	if last := s.LogSigner.Last(); last != nil && last.Epoch == checkpoint.Epoch {
 		configIndex = last.Members
 	}
-	_, err := s.timedNotary().SignAmong(checkpoint, s.State.Log(), configIndex)
+	_, err := s.timedLogSigner().SignAmong(checkpoint, s.State.Log(), configIndex)
 	return err
 }
 
@@ -137,12 +137,12 @@ func (s *Signer) checkSettings() error {
 	if published == nil || s.Replica {
 		return nil
 	}
-	if s.Notary == nil {
+	if s.LogSigner == nil {
 		return errNoKey
 	}
 
 	_, logName, _ := strings.Cut(published.Origin, "/")
-	key, err := logsigner.VerifierKey(s.Notary.Host+"/"+logName, s.Notary.Key.Public())
+	key, err := logsigner.VerifierKey(s.LogSigner.Host+"/"+logName, s.LogSigner.Key.Public())
 	if err != nil {
 		return err
 	}
@@ -154,15 +154,15 @@ func (s *Signer) checkSettings() error {
 // That is not a Fault. After a restore it holds for all voters alike, until the policy changes, so another leader would not help.
 func (s *Signer) checkFirstKey() error {
 	log := s.State.Log()
-	if s.Notary == nil || s.Replica || log.Published() != nil {
+	if s.LogSigner == nil || s.Replica || log.Published() != nil {
 		return nil
 	}
-	first, due := log.Unpublished(s.Notary.Host)
+	first, due := log.Unpublished(s.LogSigner.Host)
 	if !due {
 		return nil
 	}
 
-	key, err := logsigner.VerifierKey(first.Origin, s.Notary.Key.Public())
+	key, err := logsigner.VerifierKey(first.Origin, s.LogSigner.Key.Public())
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ const witnessProbeInterval = 4 * time.Second
 // If no voter reaches them, that is not a fault of this node. A change of leader would even do harm, because a new leader
 // must consult the witnesses before it signs anything.
 type WitnessProbe struct {
-	Notary    *logsigner.Notary // nil if this node has no checkpoint key
+	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
 	Witnesses WitnessFunc       // nil if none are configured
 	Replica   bool
 	Life      *lifecycle.Lifetime
@@ -52,7 +52,7 @@ func (w *WitnessProbe) Reached() bool { return w.reached.Load() }
 // pending in two rounds in a row, and none was published in between. Run returns when the node closes, or at once on a node that
 // never publishes.
 func (w *WitnessProbe) Run() {
-	if w.Witnesses == nil || w.Notary == nil || w.Replica {
+	if w.Witnesses == nil || w.LogSigner == nil || w.Replica {
 		return
 	}
 
@@ -60,7 +60,7 @@ func (w *WitnessProbe) Run() {
 	wasPending := false
 	w.Life.Repeat(witnessProbeInterval, func() {
 		published := w.State.Log().Published()
-		_, pending := w.State.Log().Unpublished(w.Notary.Host)
+		_, pending := w.State.Log().Unpublished(w.LogSigner.Host)
 		overdue := pending && wasPending && published == lastPublished
 		lastPublished = published
 		wasPending = pending
@@ -86,7 +86,7 @@ func (w *WitnessProbe) probe() bool {
 	}
 
 	ctx := w.Life.Context()
-	err := checkQuorum(ctx, trust, w.Notary.Host, transport)
+	err := checkQuorum(ctx, trust, w.LogSigner.Host, transport)
 	if err == nil {
 		w.fault.Set(nil)
 		return true
