@@ -20,7 +20,7 @@ import (
 // A checkpoint arrives together with a seal (proof.Sealed): the log's last leaf, which states the time and the epoch. The
 // epoch rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its origin. Tiles
 // are blocks of a log's Merkle tree, from which consistency proofs are computed. A "lie" is misbehaviour that signed data
-// proves (audit.Lie).
+// proves (audit.MisbehaviourError).
 
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {
@@ -118,7 +118,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 // holds other, for the error message.
 func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := l.compareCheckpoints(ctx, other, c)
-	if err == nil || isLie(err) {
+	if err == nil || isMisbehaviour(err) {
 		return err
 	}
 
@@ -152,8 +152,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 	}
 
 	// Look for a fork: a witness may hold a checkpoint that contradicts this one.
-	if !isLie(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {
-		if theirs := l.askWitnesses(ctx, c); err == nil || isLie(theirs) {
+	if !isMisbehaviour(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {
+		if theirs := l.askWitnesses(ctx, c); err == nil || isMisbehaviour(theirs) {
 			err = theirs
 		}
 	}
@@ -194,7 +194,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	return refusal
 }
 
-func isLie(err error) bool { return err != nil && classify(err).Lie != nil }
+func isMisbehaviour(err error) bool { return err != nil && classify(err).Lie != nil }
 
 // setCurrentLog records c's log as the current log of its country, and returns the origin of the previous log. It refuses a
 // log that has been replaced, since a registry could otherwise continue both logs.
@@ -232,36 +232,36 @@ func EvidenceKey(origin string, claim audit.Claim) Key {
 
 // saveEvidence stores the evidence in err, if it has any and no valid evidence is stored yet. It returns err.
 func (s countryStore) saveEvidence(err error, signers *proof.Trust) error {
-	lie, ok := errors.AsType[*audit.Lie](err)
+	misbehaviour, ok := errors.AsType[*audit.MisbehaviourError](err)
 	if !ok {
 		return err
 	}
 
-	k := EvidenceKey(lie.Origin, lie.Evidence.Claim)
+	k := EvidenceKey(misbehaviour.Origin, misbehaviour.Evidence.Claim)
 	if old, _ := s.evidence(k, signers); old != nil {
 		return err
 	}
 
-	if failed := s.Update(Evidence, k, func([]byte) []byte { return lie.Evidence.Line() }); failed != nil {
+	if failed := s.Update(Evidence, k, func([]byte) []byte { return misbehaviour.Evidence.Line() }); failed != nil {
 		return fmt.Errorf("%w (the evidence could not be kept: %v)", err, failed)
 	}
 	return err
 }
 
-// checkEvidence returns the *audit.Lie of a log that is known to have forked.
+// checkEvidence returns the *audit.MisbehaviourError of a log that is known to have forked.
 func (s countryStore) checkEvidence(origin string, signers *proof.Trust) error {
-	lie, err := s.evidence(EvidenceKey(origin, audit.Fork), signers)
-	if lie != nil {
-		return lie
+	misbehaviour, err := s.evidence(EvidenceKey(origin, audit.Fork), signers)
+	if misbehaviour != nil {
+		return misbehaviour
 	}
 	return err
 }
 
 // evidence reads and verifies stored evidence. It returns nil for evidence against a key that is no longer trusted.
-func (s countryStore) evidence(k Key, signers *proof.Trust) (lie *audit.Lie, err error) {
+func (s countryStore) evidence(k Key, signers *proof.Trust) (misbehaviour *audit.MisbehaviourError, err error) {
 	text, err := s.read(Evidence, k, new(audit.Evidence))
 	if text != nil {
-		lie, _ = audit.Check(bytes.NewReader(text), signers)
+		misbehaviour, _ = audit.Check(bytes.NewReader(text), signers)
 	}
-	return lie, err
+	return misbehaviour, err
 }

@@ -132,7 +132,7 @@ func TestContradictoryExtensionsAreCaughtAtTheSameTime(t *testing.T) {
 						func() { _, errs[0] = resolvers[0].Find(d.Context(), string(d.Alice), Query{Fresh: true}) },
 						func() { _, errs[1] = resolvers[1].Find(d.Context(), string(d.Vault), Query{Fresh: true}) })
 
-					if !slices.Contains(errs[:], nil) || !slices.ContainsFunc(errs[:], isLie) {
+					if !slices.Contains(errs[:], nil) || !slices.ContainsFunc(errs[:], isMisbehaviour) {
 						d.Errorf("got %v, want one answer, and evidence against the other", errs)
 					}
 					if rogue.Must(d.options.Cache.Get(Evidence, EvidenceKey(d.Origin, audit.Fork))) == nil {

@@ -40,8 +40,8 @@ func (k Kind) outage() bool { return k == Unreachable || k == Stale }
 type Error struct {
 	Kind   Kind
 	Detail string
-	Result *Result    // for Absent, Gone and Moved: what was proved, without keys and strands
-	Lie    *audit.Lie // for Unverifiable, if there is evidence against the log; it is kept in the Cache
+	Result *Result                  // for Absent, Gone and Moved: what was proved, without keys and strands
+	Lie    *audit.MisbehaviourError // for Unverifiable, if there is evidence against the log; it is kept in the Cache
 
 	RetryAfter time.Duration // with Options.Backoff: how long this error is returned without a new request
 
@@ -106,7 +106,7 @@ func classify(err error) *Error {
 	}
 
 	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.Of(err)}
-	e.Lie, _ = errors.AsType[*audit.Lie](err)
+	e.Lie, _ = errors.AsType[*audit.MisbehaviourError](err)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok {
 		e.RequestID = refusal.RequestID
 	}

@@ -19,7 +19,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	}
 
 	b, a, err := l.proveRest(ctx, id, version)
-	refused := err != nil && b != nil && b == l.refused && classify(err).Kind == Unverifiable && !isLie(err)
+	refused := err != nil && b != nil && b == l.refused && classify(err).Kind == Unverifiable && !isMisbehaviour(err)
 	if refused && b.Record.From > 0 {
 		// The new entries may not continue the cached ones. Only the whole history shows whether anything is wrong.
 		l.uncached = record

@@ -73,7 +73,7 @@ func (l *lookup) compareWithWitnesses(ctx context.Context, c proof.Checkpoint, a
 	}
 	work.Wait()
 
-	if i := slices.IndexFunc(errs, isLie); i >= 0 {
+	if i := slices.IndexFunc(errs, isMisbehaviour); i >= 0 {
 		return errs[i]
 	}
 	return cmp.Or(errs...)

@@ -18,8 +18,8 @@ func (l *replica) checkEvidence() error {
 }
 
 // keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
-func (l *replica) keepEvidence(lie *audit.Lie) error {
-	e := lie.Evidence
+func (l *replica) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
+	e := misbehaviour.Evidence
 	leafCount := int64(0)
 	if e.Claim == audit.Rule { // to confirm a broken rule, a third party must replay the leaves
 		leafCount = e.Prefix.Size
@@ -27,9 +27,9 @@ func (l *replica) keepEvidence(lie *audit.Lie) error {
 	path, err := l.dir.Keep(e, section(l.file, 0, leafCount))
 
 	// A wrong clock can be corrected, so only the other findings end the audit of this log for good.
-	f := &Finding{Detail: lie.Detail, Evidence: path, Final: e.Claim != audit.Clock}
+	f := &Finding{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
-		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err)
+		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", misbehaviour, err)
 		f.Evidence = ""
 	}
 	if err == nil && e.Claim == audit.Rule {

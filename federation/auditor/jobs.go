@@ -76,9 +76,9 @@ func (a *Auditor) withState(long context.Context, l *replica, work func() error)
 			}
 		}
 
-		if lie, ok := errors.AsType[*audit.Lie](err); ok {
+		if misbehaviour, ok := errors.AsType[*audit.MisbehaviourError](err); ok {
 			l.setActivity(0)
-			return l.keepEvidence(lie)
+			return l.keepEvidence(misbehaviour)
 		}
 		if errors.Is(err, errSuspected) {
 			continue

@@ -138,7 +138,7 @@ func (l *replica) markDamaged(why error) {
 	l.loaded = false
 }
 
-// load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an *audit.Lie.
+// load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an *audit.MisbehaviourError.
 func (l *replica) load(ctx context.Context) error {
 	if l.loaded {
 		return nil

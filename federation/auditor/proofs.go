@@ -37,7 +37,7 @@ func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
 // compareLocally checks that the local copy, which must have reached its target, begins with the checkpoint c.
 func (l *replica) compareLocally(c proof.Checkpoint) error {
 	err := audit.Compare(c, l.target, func(proof.Checkpoint) merkle.Tiles { return l })
-	if _, lied := errors.AsType[*audit.Lie](err); !lied && errors.Is(err, registry.Unverifiable) {
+	if _, lied := errors.AsType[*audit.MisbehaviourError](err); !lied && errors.Is(err, registry.Unverifiable) {
 		return l.errDamagedLeaves(c.Size)
 	}
 	return err

@@ -95,7 +95,7 @@ func (l *replica) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Pref
 }
 
 // validate checks the next stored leaves against all rules, and records them as audited. They are part of p, a prefix of the
-// target. A first violation becomes a suspicion, and the same under a suspicion becomes an *audit.Lie.
+// target. A first violation becomes a suspicion, and the same under a suspicion becomes an *audit.MisbehaviourError.
 func (l *replica) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	s, err := l.replay(leaves, true)
 	if err == nil && s.log.Size() == l.target.Size {

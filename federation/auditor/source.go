@@ -57,7 +57,7 @@ type source struct{ node *client.Client }
 // adopt checks that c is consistent with the largest checkpoint so far, and makes the larger one the target.
 func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error {
 	err := s.compare(ctx, l, c)
-	if _, lied := errors.AsType[*audit.Lie](err); lied && l.unverified {
+	if _, lied := errors.AsType[*audit.MisbehaviourError](err); lied && l.unverified {
 		return registry.Errorf(registry.Invalid, "the log %s contradicts the checkpoint in the auditor's file %s, whose key the trust "+
 			"file lacks: the log has forked, or that file is damaged or from another registry. "+
 			"Keep the file, and add the former key to the trust file to find out which", c.Origin, auditedFile)
@@ -74,7 +74,7 @@ func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error
 	return nil
 }
 
-// compare returns an *audit.Lie if c and the target contradict each other.
+// compare returns an *audit.MisbehaviourError if c and the target contradict each other.
 func (s source) compare(ctx context.Context, l *replica, c proof.Checkpoint) error {
 	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
 	// tree, use it: a node that has forked may not serve it any more.
@@ -119,9 +119,9 @@ func (s source) extend(ctx context.Context, l *replica) error {
 }
 
 // errNotServed wraps the error for a missing or wrong answer of a node. Such an answer is not signed, so it is no evidence
-// against the registry, and its kind is Unavailable. An *audit.Lie is returned unchanged.
+// against the registry, and its kind is Unavailable. An *audit.MisbehaviourError is returned unchanged.
 func errNotServed(err error) error {
-	if _, lied := errors.AsType[*audit.Lie](err); lied {
+	if _, lied := errors.AsType[*audit.MisbehaviourError](err); lied {
 		return err
 	}
 	return registry.Errorf(registry.Unavailable, "the audited server does not serve the log correctly: its answer is missing, "+

@@ -37,7 +37,7 @@ func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 // accuse handles a violation within p, a prefix of the target. rules is the checker that has found it.
 func (l *replica) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if l.suspicion != nil {
-		return &audit.Lie{Origin: l.target.Origin, Detail: broken.Error(), Evidence: l.suspicion.evidence}
+		return &audit.MisbehaviourError{Origin: l.target.Origin, Detail: broken.Error(), Evidence: l.suspicion.evidence}
 	}
 
 	l.logger.Warn("a log seems to break a rule: replaying it to confirm that", "origin", l.target.Origin, "rule", broken.Error())

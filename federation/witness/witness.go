@@ -249,9 +249,9 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 	// Compute the root hash that the request's proof implies for the size of last. If the proof leads from that root to c,
 	// and the root is not that of last, then the log has signed two histories.
 	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof}
-	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
-		path, err := l.dir.Keep(lie.Evidence)
-		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", lie, "evidence", path, "error", err)
+	if misbehaviour, ok := errors.AsType[*audit.MisbehaviourError](audit.ComparePrefix(last, c, claimed)); ok {
+		path, err := l.dir.Keep(misbehaviour.Evidence)
+		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", misbehaviour, "evidence", path, "error", err)
 		return
 	}
 

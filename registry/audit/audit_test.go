@@ -238,7 +238,7 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 			}
 
 			forked := v.With(leaves[:m])
-			lie := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*Lie)
+			lie := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*MisbehaviourError)
 			wantViolation(t, r, lie.Evidence.Line(), "has forked")
 		}
 	}

@@ -51,8 +51,8 @@ func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
 
 var errTwoLogs = registry.Errorf(registry.Unverifiable, "the checkpoints are from different logs")
 
-func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Lie {
-	return &Lie{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}
+func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *MisbehaviourError {
+	return &MisbehaviourError{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}
 }
 
 // CompareSeals returns a *Lie if epochs or times show that two seals are not of one log. That needs no tiles,

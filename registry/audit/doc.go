@@ -1,6 +1,6 @@
 // Package audit finds out that a log lies, and proves it to others (DESIGN 11). A [Replay] holds all leaves
 // of a log to the rules, and computes the map again. [Compare] and [CompareSeals] hold two signed states of a
-// log against each other. What they find is a [Lie], whose [Evidence] anybody can check with a trust file.
+// log against each other. What they find is a [MisbehaviourError], whose [Evidence] anybody can check with a trust file.
 //
 // The package has no I/O of its own, no clock and no goroutine. Resolver, witness and auditor all accuse with
 // the code that checks the accusation. Start reading at replay.go and evidence.go.

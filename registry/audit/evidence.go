@@ -38,17 +38,17 @@ type Evidence struct {
 	Policies    []proof.Entry  `json:"policies,omitempty"`
 }
 
-// Lie is an error that comes with evidence. Its kind is Unverifiable.
-type Lie struct {
+// MisbehaviourError is an error that comes with evidence. Its kind is Unverifiable.
+type MisbehaviourError struct {
 	Origin   string
 	Detail   string
 	Evidence Evidence
 }
 
-func (l *Lie) Error() string { return l.Detail }
+func (l *MisbehaviourError) Error() string { return l.Detail }
 
 // Unwrap returns the kind, for errors.Is.
-func (l *Lie) Unwrap() error { return registry.Unverifiable }
+func (l *MisbehaviourError) Unwrap() error { return registry.Unverifiable }
 
 // MaxEvidence is the maximum size of the line of JSON, in bytes.
 const MaxEvidence = 2 * proof.MaxBundle
@@ -64,7 +64,7 @@ func (e Evidence) Line() []byte {
 
 // Check reads a file of evidence, and returns the lie that it proves. It asks nobody. If the file proves
 // nothing against a log of the trust file, the error says why; its kind is Unverifiable.
-func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
+func Check(file io.Reader, trust *proof.Trust) (*MisbehaviourError, error) {
 	limited := &io.LimitedReader{R: file, N: MaxEvidence}
 	in := bufio.NewReader(limited)
 	line, _ := in.ReadBytes('\n') // a line that was cut is no JSON
@@ -91,8 +91,8 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 			e.Claim, checkpoints, seals)
 	}
 
-	if lie, ok := errors.AsType[*Lie](err); ok {
-		return lie, nil
+	if misbehaviour, ok := errors.AsType[*MisbehaviourError](err); ok {
+		return misbehaviour, nil
 	}
 	if err == nil {
 		err = errors.New("everything in the evidence is consistent with a correct log")
@@ -147,5 +147,5 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 	case broken == nil || errors.Is(broken, ErrUnknownType):
 		return broken
 	}
-	return &Lie{c.Origin, broken.Error(), e}
+	return &MisbehaviourError{c.Origin, broken.Error(), e}
 }
