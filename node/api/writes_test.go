@@ -429,7 +429,7 @@ func TestPanicInABatch(t *testing.T) {
 func (f *fixture) breakState() {
 	f.Helper()
 	dir := filepath.Join(f.TempDir(), "closed")
-	if err := f.store.Checkpoint(dir); err != nil {
+	if err := f.store.SnapshotTo(dir); err != nil {
 		f.Fatal(err)
 	}
 	closed, err := state.Open(dir, state.Options{ReadOnly: true})

@@ -22,7 +22,7 @@ import (
 // the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is
 // true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is. A node
 // that has no data yet always refuses.
-func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, error) {
+func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, error) {
 	if c.data.StateDir == nil {
 		return nil, fsm.ErrNoDir
 	}
@@ -47,7 +47,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 		}
 		return nil, err
 	}
-	return fsm.OpenCheckpointContext(ctx, c.data.State, c.data.StateDir, header, c.verifyBackup)
+	return fsm.OpenStateSnapshotContext(ctx, c.data.State, c.data.StateDir, header, c.verifyBackup)
 }
 
 // checkHasData refuses a state without its first policy, which names the country and comes before all records.

@@ -18,7 +18,7 @@ import (
 // sentSnapshot is a snapshot that is being streamed to another node. The receiver will need the Raft entries that follow
 // it, so the Raft log is not truncated while it is open, nor for keepLogAfterSend afterwards.
 type sentSnapshot struct {
-	*Checkpoint
+	*StateSnapshot
 	snaps  *Snapshots
 	closed bool
 }
@@ -32,25 +32,25 @@ func (s *sentSnapshot) Close() error {
 
 	s.snaps.KeepLogFor(keepLogAfterSend)
 	s.snaps.sending.Add(-1)
-	return s.Checkpoint.Close()
+	return s.StateSnapshot.Close()
 }
 
-// Checkpoint is a point-in-time snapshot of the state, readable as an archive. It is named after the Pebble checkpoint
+// StateSnapshot is a point-in-time snapshot of the state, readable as an archive. It is named after the Pebble checkpoint
 // that backs it, and is unrelated to the signed checkpoints of the transparency log. Not safe for concurrent use.
-type Checkpoint struct {
+type StateSnapshot struct {
 	*archive.Source
 	io.Reader
 	cleanup func() error
 }
 
 // Close removes the snapshot from the disk.
-func (c *Checkpoint) Close() error { return c.cleanup() }
+func (c *StateSnapshot) Close() error { return c.cleanup() }
 
-// OpenCheckpoint takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it
-// costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenCheckpoint removes
+// OpenStateSnapshot takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it
+// costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenStateSnapshot removes
 // the snapshot and returns that error.
-func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*Checkpoint, error) {
-	return OpenCheckpointContext(context.Background(), st, d, h, func(_ context.Context, snapshot *state.Store) error {
+func OpenStateSnapshot(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*StateSnapshot, error) {
+	return OpenStateSnapshotContext(context.Background(), st, d, h, func(_ context.Context, snapshot *state.Store) error {
 		if check == nil {
 			return nil
 		}
@@ -58,11 +58,11 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 	})
 }
 
-// OpenCheckpointContext is like OpenCheckpoint. check must not be nil. Its context ends with ctx, or when the snapshot expires
+// OpenStateSnapshotContext is like OpenStateSnapshot. check must not be nil. Its context ends with ctx, or when the snapshot expires
 // (Dir.ExpireSnapshots).
-func OpenCheckpointContext(
+func OpenStateSnapshotContext(
 	ctx context.Context, st *state.Store, d *Dir, h archive.Header, check func(context.Context, *state.Store) error,
-) (*Checkpoint, error) {
+) (*StateSnapshot, error) {
 	purpose := "another node"
 	if h.Kind == "backup" {
 		purpose = purposeBackup
@@ -93,7 +93,7 @@ func OpenCheckpointContext(
 		stop()
 		return errors.Join(context.Cause(expiry), reader.Close(), d.removeSnapshot(snapshot))
 	}
-	return &Checkpoint{Source: source, Reader: reader, cleanup: cleanup}, nil
+	return &StateSnapshot{Source: source, Reader: reader, cleanup: cleanup}, nil
 }
 
 // describe fills in the fields of h that describe the state st.

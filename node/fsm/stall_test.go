@@ -63,7 +63,7 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	stream, err := OpenCheckpoint(st, senderDir, archive.Header{Kind: "checkpoint"}, nil)
+	stream, err := OpenStateSnapshot(st, senderDir, archive.Header{Kind: "checkpoint"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, c
 	d.tracked.all[snapshot] = true
 	d.tracked.mu.Unlock()
 
-	if err := st.Checkpoint(path); err != nil {
+	if err := st.SnapshotTo(path); err != nil {
 		return nil, nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 	return snapshot, expiry, nil

@@ -158,7 +158,7 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 
 	outdated, err := a.pinsChanged(c.Pins)
 	if outdated || err != nil {
-		return Result{Moved: outdated, Err: errMoved}, err
+		return Result{Moved: outdated, Err: errWriteConflict}, err
 	}
 
 	bad, err := a.checkSignature(c)
@@ -180,8 +180,8 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 	return res, nil
 }
 
-// errMoved is the result of a command that the leader checked against a record which has changed since.
-var errMoved = registry.Errorf(registry.Unavailable, "the request was not applied, "+
+// errWriteConflict is the result of a command that the leader checked against a record which has changed since.
+var errWriteConflict = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because a record has changed since the request was checked: send the request again")
 
 // pinsChanged reports whether a command's preconditions fail. Each pin names a record and its head (its newest

@@ -310,7 +310,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 }
 
 // A checkpoint that is never replaced keeps nothing of an erased record in the files.
-func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
+func TestOldSnapshotDoesNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	alice := fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))

@@ -172,7 +172,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 }
 
 // A checkpoint is a complete state, as of the moment when it was made. It can be opened for reading.
-func TestCheckpoint(t *testing.T) {
+func TestSnapshot(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
@@ -180,7 +180,7 @@ func TestCheckpoint(t *testing.T) {
 	fx := fixtureOn(t, s)
 	p := fx.createPassport()
 	want := dump(t, s)
-	must(t, s.Checkpoint("copy"))
+	must(t, s.SnapshotTo("copy"))
 
 	// This update, seq 1, comes after the checkpoint and must not be in it.
 	fx.mustUpdate(p, firstKey, p.record())
@@ -196,7 +196,7 @@ func TestCheckpoint(t *testing.T) {
 	if _, err := c.ApplyBatch(fx.log); err == nil {
 		t.Error("a state open for reading was written")
 	}
-	if err := s.Checkpoint("copy"); err == nil {
+	if err := s.SnapshotTo("copy"); err == nil {
 		t.Error("a checkpoint was written over another")
 	}
 	if _, err := Open("nowhere", Options{FS: fs, ReadOnly: true}); err == nil {

@@ -43,12 +43,12 @@ func (noRoomForCopies) String() string { return "no room for copies" }
 
 // Checkpoint fails at once on a full disk. If it waited for space, as the store's own writes do, it would block the
 // node's shutdown.
-func TestCheckpointFailsOnFullDisk(t *testing.T) {
+func TestSnapshotFailsOnFullDisk(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, errorfs.Wrap(vfs.NewMem(), noRoomForCopies{}))
 	defer s.Close()
 	fixtureOn(t, s).createPassport()
-	if err := s.Checkpoint("copy"); !errors.Is(err, syscall.ENOSPC) {
+	if err := s.SnapshotTo("copy"); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("Checkpoint: got %v, want ENOSPC", err)
 	}
 	if err := s.DiskError(); err != nil {

@@ -284,7 +284,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 	}
 
 	for name, alter := range cases {
-		must(t, s.Checkpoint(name))
+		must(t, s.SnapshotTo(name))
 		db, err := pebble.Open(name, &pebble.Options{FS: fs, Logger: pebbleLogger{func(err error) { panic(err) }}})
 		must(t, err)
 		must(t, alter(db))
@@ -306,7 +306,7 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 	s := openMem(t, fs)
 	defer s.Close()
 	fixtureOn(t, s).createPassport()
-	must(t, s.Checkpoint("copy"))
+	must(t, s.SnapshotTo("copy"))
 	names, err := fs.List("copy")
 	must(t, err)
 

@@ -53,15 +53,15 @@ func CheckpointProposal(key, signed string) (Proposal, error) {
 // parsePublication parses the content of a CheckpointCommand, and verifies the checkpoint's signature.
 func parsePublication(command []byte) (*Publication, error) {
 	key, signed, _ := strings.Cut(string(command), "\n")
-	checkpoint, err := openCheckpoint(key, signed)
+	checkpoint, err := openSnapshot(key, signed)
 	if err != nil {
 		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: the error must not look like a rejected command
 	}
 	return &Publication{Checkpoint: checkpoint, Key: key}, nil
 }
 
-// openCheckpoint verifies a signed checkpoint with a note verifier key, and parses it.
-func openCheckpoint(key, signed string) (proof.Checkpoint, error) {
+// openSnapshot verifies a signed checkpoint with a note verifier key, and parses it.
+func openSnapshot(key, signed string) (proof.Checkpoint, error) {
 	verifier, err := note.NewVerifier(key)
 	if err != nil {
 		return proof.Checkpoint{}, err

@@ -334,10 +334,10 @@ func (s *Store) checkHome(id registry.ID, rec *record) error {
 	return nil
 }
 
-// Checkpoint flushes the state and writes a snapshot of it to dir, which must not exist. The name is Pebble's; it has
+// SnapshotTo flushes the state and writes a snapshot of it to dir, which must not exist. The name is Pebble's; it has
 // nothing to do with the log's signed checkpoints. Open can open the snapshot. If dir is on the same file system, and
 // that has hard links, the data files are linked, and only small files are copied.
-func (s *Store) Checkpoint(dir string) error {
+func (s *Store) SnapshotTo(dir string) error {
 	if err := s.Flush(); err != nil {
 		return err
 	}

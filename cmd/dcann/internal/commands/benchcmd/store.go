@@ -126,7 +126,7 @@ func measureOpen(ctx context.Context, s *state.Store, dir string, compact bool, 
 	defer os.RemoveAll(tmp)
 
 	start := time.Now()
-	if err := s.Checkpoint(filepath.Join(tmp, "snapshot")); err != nil {
+	if err := s.SnapshotTo(filepath.Join(tmp, "snapshot")); err != nil {
 		return err
 	}
 	r.SnapshotMillis = millisSince(start)
