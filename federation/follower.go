@@ -158,7 +158,7 @@ func (f *Follower) RefreshQuickly(ctx context.Context) error {
 }
 
 // pollSources refreshes from the configured sources in order, and returns one result for each. If a source takes longer
-// than silence.Patience (2 s), the next one is started concurrently. If stopAtFresh is set, the first fresh zone cancels
+// than silence.HedgeDelay (2 s), the next one is started concurrently. If stopAtFresh is set, the first fresh zone cancels
 // the sources that are still running.
 func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -175,7 +175,7 @@ func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 		}()
 		select {
 		case <-done:
-		case <-time.After(silence.Patience):
+		case <-time.After(silence.HedgeDelay):
 		}
 	}
 

@@ -33,7 +33,7 @@ type answer struct {
 	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // for a passport that has moved: its entry count and hash in each country
 	Own      uint64                              `json:"own,omitzero"`       // sum of the counts of record and strands only
 	Keys     []uint32                            `json:"keys,omitempty"`     // hashes of the keys that were trusted at the fetch
-	Due      []dueCount                          `json:"due,omitempty"`      // counts that are written after the answer; copied here for crash recovery
+	Due      []pendingCount                      `json:"due,omitempty"`      // counts that are written after the answer; copied here for crash recovery
 
 	// ClosedIn maps each country that the passport has left to the restore epoch of the log that last closed its
 	// history there.
@@ -45,7 +45,7 @@ type answer struct {
 	// Transfers lists the IDs of a moved passport's transfer operations, including undone ones.
 	Transfers []registry.OpID `json:"transfers,omitempty"`
 
-	Extensible *extensible `json:"follow,omitzero"` // nil if following the log must not extend the answer's TTL
+	Extensible *ttlExtension `json:"follow,omitzero"` // nil if following the log must not extend the answer's TTL
 
 	country     registry.Country // the country that gave the answer
 	fingerprint []byte           // set when read from the cache: see fingerprintOf
@@ -55,7 +55,7 @@ type answer struct {
 	late        bool             // a linearizable fetch has timed out, so the answer may lack acknowledged writes
 	fetched     time.Time
 	strands     []merkle.Key
-	counts      uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum
+	countSum    uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum
 }
 
 // answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses and no keyring.
@@ -124,7 +124,7 @@ func (a *answer) providerSubjects() (subjects []merkle.Key) {
 // sameOwn reports whether the stored answer a and the new answer next agree on the record and its strands.
 func (a *answer) sameOwn(next *answer) bool {
 	// A stored answer without strands omits Own, which then equals counts.
-	return a.Head == next.Head && cmp.Or(a.Own, a.counts) == next.Own
+	return a.Head == next.Head && cmp.Or(a.Own, a.countSum) == next.Own
 }
 
 // fingerprintOf identifies the record of a stored answer, and the trust file that it was verified with.
@@ -188,7 +188,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 
 	raw := fingerprintOf(a.ID, signers)
 	raw = binary.AppendUvarint(raw, uint64(a.fetched.UnixMilli()))
-	raw = binary.AppendUvarint(raw, a.counts)
+	raw = binary.AppendUvarint(raw, a.countSum)
 	raw = append(raw, byte(len(a.strands)))
 	for _, k := range a.strands {
 		raw = append(raw, k[:]...)
@@ -204,7 +204,7 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	a := &answer{Result: Result{ID: id}, country: country, fingerprint: r.Next(fingerprintSize)}
 	fetched, _ := binary.ReadUvarint(r)
 	a.fetched = time.UnixMilli(int64(fetched))
-	a.counts, _ = binary.ReadUvarint(r)
+	a.countSum, _ = binary.ReadUvarint(r)
 	for n, _ := r.ReadByte(); n > 0 && r.Len() >= len(Key{}); n-- {
 		a.strands = append(a.strands, Key(r.Next(len(Key{}))))
 	}
@@ -228,8 +228,8 @@ func fetchedOf(raw []byte) time.Time {
 }
 
 // withZoneStatus sets Proof.ZoneStale from the current root zone, and returns a.
-func (a *answer) withZoneStatus(home Registry) *answer {
-	a.Proof.ZoneStale = home.zoneStale()
+func (a *answer) withZoneStatus(reg Registry) *answer {
+	a.Proof.ZoneStale = reg.zoneStale()
 	return a
 }
 

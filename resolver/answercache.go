@@ -46,7 +46,7 @@ func newAnswerCache(trust Trust, f *fetcher) *answerCache {
 // the country's nodes. During an outage it falls back to a stale answer.
 func (c *answerCache) get(ctx context.Context, country registry.Country, id registry.ID, q Query,
 	ttl time.Duration) (*answer, error) {
-	home, err := c.trust.Registry(ctx, country)
+	reg, err := c.trust.Registry(ctx, country)
 	if err != nil {
 		q.Stamp.invalidate()
 		return nil, classify(err)
@@ -54,40 +54,40 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 
 	cacheable := c.mayUseCache(q)
 	if cacheable {
-		if a := c.recent(c.store.forCountry(country, q.Stamp), id, home, ttl, q.byHash); a != nil {
-			return a.withZoneStatus(home), nil
+		if a := c.unexpired(c.store.forCountry(country, q.Stamp), id, reg, ttl, q.byHash); a != nil {
+			return a.withZoneStatus(reg), nil
 		}
 	}
 
 	// This is a cache miss. Only cached results get a valid Stamp (a kind of ETag).
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
-	silent, probing := t.ProbeSilence(home.Signers, home.Nodes)
-	if cacheable && t.Breaker.IsDown(home.Signers) {
-		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, home); fallback != nil {
+	silent, probing := t.ProbeSilence(reg.Signers, reg.Nodes)
+	if cacheable && t.Breaker.IsDown(reg.Signers) {
+		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, reg); fallback != nil {
 			if !probing {
-				_, _ = c.startFetch(ctx, country, id, home, q) // this fetch becomes the breaker's probe, if a probe is due
+				_, _ = c.startFetch(ctx, country, id, reg, q) // this fetch becomes the breaker's probe, if a probe is due
 			}
-			return fallback.withZoneStatus(home), nil
+			return fallback.withZoneStatus(reg), nil
 		}
 	}
 
 	// Fail at once if the running probe has already stalled for q.Silence. Otherwise each lookup of a batch would wait
 	// that long again.
 	if q.Silence > 0 && silent >= q.Silence {
-		return c.afterFailure(ctx, country, id, home, q, flight.ErrUnfinished)
+		return c.afterFailure(ctx, country, id, reg, q, flight.ErrUnfinished)
 	}
 
-	fetch, err := c.startFetch(ctx, country, id, home, q)
+	fetch, err := c.startFetch(ctx, country, id, reg, q)
 	if err != nil {
 		return nil, err
 	}
 
-	waiting, stop := q.limitWait(ctx, t, home)
+	waiting, stop := q.limitWait(ctx, t, reg)
 	defer stop()
 	a, err := fetch.Wait(waiting)
 	if err != nil {
-		return c.afterFailure(ctx, country, id, home, q, err)
+		return c.afterFailure(ctx, country, id, reg, q, err)
 	}
 	if err := q.checkLate(a); err != nil {
 		return nil, err
@@ -101,25 +101,25 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		q.Miss = nil // the caller's rate limit has already counted this lookup
 		return c.get(ctx, country, id, q, ttl)
 	}
-	return a.clone().withZoneStatus(home), nil
+	return a.clone().withZoneStatus(reg), nil
 }
 
 // limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed
 // outage. A lookup in a batch keeps waiting, because its last retry must find out whether the outage has ended.
-func (q Query) limitWait(ctx context.Context, t *transport.Country, home Registry) (_ context.Context, stop func()) {
+func (q Query) limitWait(ctx context.Context, t *transport.Country, reg Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:
-		return t.UntilSilence(ctx, q.Silence, home.Nodes...)
+		return t.UntilSilence(ctx, q.Silence, reg.Nodes...)
 	case q.Batch != nil || q.forBatch:
 		return ctx, func() {}
 	}
-	return t.UntilSilentProbe(ctx, home.Signers, home.Nodes)
+	return t.UntilSilentProbe(ctx, reg.Signers, reg.Nodes)
 }
 
 // isSuperseded reports whether a later change to an answer's record, strands or providers has been proved.
 func (c *answerCache) isSuperseded(a *answer) bool {
 	_, all, err := a.sumCounts(c.store.forCountry(a.country, nil).entries)
-	return err != nil || all > a.counts
+	return err != nil || all > a.countSum
 }
 
 // mayUseCache reports whether a cached answer can serve a query.
@@ -129,10 +129,10 @@ func (c *answerCache) mayUseCache(q Query) bool {
 
 // afterFailure returns a stale cached answer if err is an outage and such an answer exists. Otherwise it converts err
 // to the error for the caller.
-func (c *answerCache) afterFailure(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
+func (c *answerCache) afterFailure(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	err error) (*answer, error) {
 	if errors.Is(err, flight.ErrUnfinished) {
-		unfinished := c.fetcher.unfinishedError(country, home)
+		unfinished := c.fetcher.unfinishedError(country, reg)
 		if q.Linearizable {
 			unfinished.Detail += "; a linearizable lookup also waits until the record's latest changes are published"
 		}
@@ -142,9 +142,9 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 	failure.Country = country
 
 	if c.mayUseCache(q) && failure.Kind.outage() {
-		home, _ = c.reloadTrust(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
-		if a := c.staleFallback(c.store.forCountry(country, nil), id, home); a != nil {
-			return a.withZoneStatus(home), nil
+		reg, _ = c.reloadTrust(ctx, country, reg) // meanwhile, another call may have stored an answer under a newer root zone
+		if a := c.staleFallback(c.store.forCountry(country, nil), id, reg); a != nil {
+			return a.withZoneStatus(reg), nil
 		}
 	}
 	return nil, failure
@@ -156,9 +156,9 @@ func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
 	ttl := c.options.Refresh
 	if c.fetcher.followers[country] != nil {
-		home, err := c.trust.Registry(c.fetcher.runner.Context(), country)
+		reg, err := c.trust.Registry(c.fetcher.runner.Context(), country)
 		const search = false
-		return err == nil && c.recent(s, id, home, ttl, search) != nil
+		return err == nil && c.unexpired(s, id, reg, ttl, search) != nil
 	}
 
 	key := s.answerKey(id)

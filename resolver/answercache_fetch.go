@@ -12,12 +12,12 @@ import (
 // This file handles cache misses. It decides which callers share a fetch, and caches the result.
 
 // startFetch starts a fetch for a query, or joins another caller's fetch. It fails only if Query.Miss returns an error.
-func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry,
 	q Query) (*flight.Flight[*answer], error) {
 	// A batch may have prefetched its bundle before another caller arrived, so its fresh lookups are not shared.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
-		if next := c.fresh.Next(c.fetchName(country, id, home, q)); next != nil {
+		if next := c.fresh.Next(c.fetchName(country, id, reg, q)); next != nil {
 			return next, nil
 		}
 	}
@@ -34,31 +34,31 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	q.Since = bytes.Clone(q.Since) // the fetch can outlive the call
 	fetch := flight.New(func(ctx context.Context) (_ *answer, err error) {
 		defer recoverAs(&err, country)
-		return c.fetch(ctx, country, id, home, q, began)
+		return c.fetch(ctx, country, id, reg, q, began)
 	})
 
 	switch {
 	case ctx.Err() != nil: // the fetch is never started, so waiting for it fails at once
 		return fetch, nil
 	case sharesFresh:
-		return c.fresh.Join(c.fetchName(country, id, home, q), fetch), nil
+		return c.fresh.Join(c.fetchName(country, id, reg, q), fetch), nil
 	case q.Fresh || q.past() || c.options.Refresh < 0:
 		return fetch.Start(c.fetcher.runner), nil
 	}
-	return c.flights.Join(c.fetchName(country, id, home, q), fetch), nil
+	return c.flights.Join(c.fetchName(country, id, reg, q), fetch), nil
 }
 
 // fetchName returns the key under which calls share a fetch. Two calls get the same key if they have the same query and
 // trusted keys, and Forget (which increments the generation) was not called between them.
-func (c *answerCache) fetchName(country registry.Country, id registry.ID, home Registry, q Query) string {
-	sum := home.Signers.Sum()
+func (c *answerCache) fetchName(country registry.Country, id registry.ID, reg Registry, q Query) string {
+	sum := reg.Signers.Sum()
 	generation := c.store.generations.generation(id).number
 	return fmt.Sprintf("%s %s %x %d %q %d %t %t %x", country, id, sum[:], generation, q.Version, int64(q.Time), q.byHash, q.Linearizable,
 		q.Since)
 }
 
 // fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
-func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
+func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	began generation) (*answer, error) {
 	q.began = began
 	fetch := c.fetcher.fetch
@@ -66,9 +66,9 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 		fetch = c.fetcher.fetchLinearizable
 	}
 
-	a, failure := fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
+	a, failure := fetch(ctx, country, id, reg, q, c.answerSaver(id, reg, began))
 	if failure != nil && mayBeOldTrust(failure) {
-		if reloaded, changed := c.reloadTrust(ctx, country, home); changed {
+		if reloaded, changed := c.reloadTrust(ctx, country, reg); changed {
 			a, failure = fetch(ctx, country, id, reloaded, q, c.answerSaver(id, reloaded, began))
 		}
 	}
@@ -92,7 +92,7 @@ func mayBeOldTrust(failure *Error) bool {
 //
 // A fetch can also prove records that nobody asked for, such as a provider's. Such an answer is stored only to replace a
 // cached one that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces a usable fallback.
-func (c *answerCache) answerSaver(id registry.ID, home Registry, began generation) answerSaver {
+func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, asked bool) {
 		replacesNothing := !asked && a.Due == nil // Due is set if the answer raises the counts of a known record
 		if c.options.Refresh <= 0 || replacesNothing {
@@ -107,21 +107,21 @@ func (c *answerCache) answerSaver(id registry.ID, home Registry, began generatio
 
 		generation.ifCurrent(func() {
 			if !asked || a.partial {
-				stored, log := s.answer(a.ID, home.Signers)
+				stored, log := s.answer(a.ID, reg.Signers)
 				if !asked && stored == nil {
 					return
 				}
-				if stored != nil && c.servesInOutage(c.factsOf(stored, log, home)) && stored.sameOwn(a) {
+				if stored != nil && c.servesInOutage(c.factsOf(stored, log, reg)) && stored.sameOwn(a) {
 					return
 				}
 			}
 
 			kept := *a
 			if a.partial { // a zero sum never matches, so the answer serves only as a fallback, with its strands withheld
-				kept.counts = 0
+				kept.countSum = 0
 				kept.Extensible = nil
 			}
-			s.putAnswer(&kept, home.Signers)
+			s.putAnswer(&kept, reg.Signers)
 		})
 	}
 }
@@ -129,7 +129,7 @@ func (c *answerCache) answerSaver(id registry.ID, home Registry, began generatio
 // bundle fetches a record's history with its proofs, which is not cached. An invalid bundle evicts the cached answer.
 func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
 	q Query) (pages []byte, err error) {
-	home, err := c.trust.Registry(ctx, country)
+	reg, err := c.trust.Registry(ctx, country)
 	if err != nil {
 		return nil, classify(err)
 	}
@@ -139,10 +139,10 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		}
 	}
 
-	home.waits = q.Fresh || q.Linearizable
-	keep := c.answerSaver(id, home, c.store.generations.generation(id))
-	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
-		l.keep = keep
+	reg.waits = q.Fresh || q.Linearizable
+	saveAnswer := c.answerSaver(id, reg, c.store.generations.generation(id))
+	found, failure := c.fetcher.askGuarded(ctx, country, id, reg, func(ctx context.Context, l *lookup) (err error) {
+		l.saveAnswer = saveAnswer
 		l.found.pages, err = l.wholeBundle(ctx, id, version)
 		l.found.lost = len(l.lost) > 0
 		return err
@@ -166,7 +166,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 // returns the argument before.
 func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
 	now, err := c.trust.Registry(ctx, country)
-	if err != nil || now.basis() == before.basis() {
+	if err != nil || now.trustVersion() == before.trustVersion() {
 		return before, false
 	}
 	return now, true

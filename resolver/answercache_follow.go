@@ -16,9 +16,9 @@ import (
 // poll's checkpoint. All other caching rules then apply as usual. The stored answer is not rewritten, so the cost of
 // following does not depend on the number of cached answers.
 
-// extensible holds the extra data that is needed to extend a stored answer's TTL. It is set only for followed
+// ttlExtension holds the extra data that is needed to extend a stored answer's TTL. It is set only for followed
 // countries.
-type extensible struct {
+type ttlExtension struct {
 	// Zone is the version of the root zone's country list. It matters because a passport's earlier moves are verified
 	// with other countries' keys.
 	Zone int64 `json:"zone,omitzero"`
@@ -31,12 +31,12 @@ type extensible struct {
 // extensibleOf returns the data for extending an answer, or nil if the answer must expire as usual. A passport that has
 // moved away is excluded, because a purge changes its answer without adding a leaf. An answer affected by a restore is
 // excluded, because it also depends on what this resolver has stored.
-func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *extensible {
+func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *ttlExtension {
 	if !l.followed || found.Status == "" || found.Status == registry.Moved || len(l.lost) > 0 {
 		return nil
 	}
 
-	e := new(extensible)
+	e := new(ttlExtension)
 	if l.zone != nil {
 		e.Zone = l.zone.Version.Targets.Version
 	}
@@ -48,24 +48,24 @@ func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *extensible {
 	return e
 }
 
-// news describes the changes that a followed log shows since an answer was fetched. The zero value means that nothing
+// logChanges describes the changes that a followed log shows since an answer was fetched. The zero value means that nothing
 // is known.
-type news struct {
+type logChanges struct {
 	state     *followed
 	own       follow.Verdict // for the record and its strands
 	providers follow.Verdict // for the providers in the same country
 }
 
-// newsOf checks an answer against the leaves that its country's follower has read. stamp may be nil.
-func (f *fetcher) newsOf(a *answer, stamp *Stamp) news {
+// logChangesOf checks an answer against the leaves that its country's follower has read. stamp may be nil.
+func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 	w := f.followers[a.country]
 	if w == nil {
-		return news{}
+		return logChanges{}
 	}
 	f.store.noteRead(stamp, w.slot)
 	state := w.state.Load()
 	if state.head.Origin != a.Proof.Origin {
-		return news{}
+		return logChanges{}
 	}
 
 	decide := func(subjects []merkle.Key) follow.Verdict {
@@ -73,20 +73,20 @@ func (f *fetcher) newsOf(a *answer, stamp *Stamp) news {
 		facts.To = state.proof.Size // the table may have grown beyond that checkpoint
 		return follow.Decide(facts, a.Proof.Size)
 	}
-	return news{state, decide(a.ownSubjects()), decide(a.providerSubjects())}
+	return logChanges{state, decide(a.ownSubjects()), decide(a.providerSubjects())}
 }
 
-func (n news) changed() bool { return n.own == follow.Changed || n.providers == follow.Changed }
+func (n logChanges) changed() bool { return n.own == follow.Changed || n.providers == follow.Changed }
 
 // extend advances a cached answer's proof and fetch time to the follower's last poll, if the log shows no change to the
 // record. The caller checks that the keys used by that poll are still trusted.
-func (c *answerCache) extend(a *answer, n news) {
+func (c *answerCache) extend(a *answer, n logChanges) {
 	if n.state == nil || a.Extensible == nil || n.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return
 	}
-	home := n.state.home
-	sameSigners := bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers))
-	sameZone := a.Extensible.Zone == home.basis().zone.Targets.Version
+	reg := n.state.reg
+	sameSigners := bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers))
+	sameZone := a.Extensible.Zone == reg.trustVersion().zone.Targets.Version
 	if !sameSigners || !sameZone {
 		return
 	}

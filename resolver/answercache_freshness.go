@@ -20,18 +20,18 @@ import (
 // proves the absence of a newly created passport, whose holder is waiting.
 const absenceLife = 2 * time.Second
 
-// recent returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
-func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl time.Duration, search bool) *answer {
-	a, log := s.answer(id, home.Signers)
+// unexpired returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
+func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, ttl time.Duration, search bool) *answer {
+	a, log := s.answer(id, reg.Signers)
 	if a == nil {
 		return nil
 	}
 
 	// If the resolver follows this country's log, new log entries can invalidate the answer early, and their absence
 	// extends its TTL.
-	news := c.fetcher.newsOf(a, s.stamp)
-	if news.state != nil && !news.state.doubt && news.state.home.basis() == home.basis() {
-		c.extend(a, news)
+	logChanges := c.fetcher.logChangesOf(a, s.stamp)
+	if logChanges.state != nil && !logChanges.state.doubt && logChanges.state.reg.trustVersion() == reg.trustVersion() {
+		c.extend(a, logChanges)
 	}
 
 	// A search asks all countries for one passport. It finds an absence in nearly every country, and its requests are rate-limited.
@@ -40,38 +40,38 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 		limits.AbsenceTTL = DefaultRefresh
 	}
 
-	facts := c.factsOf(a, log, home)
-	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, news)
+	facts := c.factsOf(a, log, reg)
+	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, logChanges)
 	verdict, until := freshness.Decide(facts, limits)
 	if verdict != freshness.Fresh {
 		return nil
 	}
 
 	a.rejoin = facts.ProviderChanged
-	s.stamp.addDependency(period{a.fetched, until}, s.country, home)
+	s.stamp.addDependency(period{a.fetched, until}, s.country, reg)
 	return a
 }
 
 // staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage. If a provider has
 // changed, the answer lacks the endpoints of the providers in this country.
-func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registry) *answer {
+func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry) *answer {
 	defer s.lock(id).Unlock()
 
-	a, log := s.answer(id, home.Signers)
+	a, log := s.answer(id, reg.Signers)
 	if a == nil {
 		return nil
 	}
-	news := c.fetcher.newsOf(a, nil)
-	c.extend(a, news) // so that its age counts from the last poll
+	logChanges := c.fetcher.logChangesOf(a, nil)
+	c.extend(a, logChanges) // so that its age counts from the last poll
 
-	facts := c.factsOf(a, log, home)
+	facts := c.factsOf(a, log, reg)
 	if !c.servesInOutage(facts) { // the counts of such an answer must not be completed
 		return nil
 	}
-	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, news)
+	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, logChanges)
 	if (facts.RecordChanged || facts.ProviderChanged) && a.Due != nil {
 		s.completeCounts(a) // a process may have crashed between writing the answer and its counts
-		facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, news)
+		facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, logChanges)
 	}
 	if !c.servesInOutage(facts) {
 		return nil
@@ -95,7 +95,7 @@ func (c *answerCache) servesInOutage(facts freshness.Facts) bool {
 }
 
 // factsOf returns the facts about a cached answer, apart from those that changesOf finds.
-func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, home Registry) freshness.Facts {
+func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.Facts {
 	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
 	return freshness.Facts{
 		Now:        c.options.Now(),
@@ -104,23 +104,23 @@ func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, home Registry)
 		Absent:     a.Status == "",
 		Sanctioned: status == registry.OrgSuspended || status == registry.OrgRevoked,
 		Incomplete: a.outdated(),
-		Trust:      a.trustUnder(home),
+		Trust:      a.trustUnder(reg),
 		Log:        a.logUnder(log),
-		Zone:       c.zoneOf(a.country, home),
+		Zone:       c.zoneOf(a.country, reg),
 		CanRejoin:  a.Extensible != nil,
 	}
 }
 
 // trustUnder compares the keys that verified a stored answer with those that are trusted now.
-func (a *answer) trustUnder(home Registry) freshness.Trust {
-	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers)) {
+func (a *answer) trustUnder(reg Registry) freshness.Trust {
+	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers)) {
 		return freshness.SameTrust
 	}
 
 	// If the user's trust file overrides the zone (demanded), the fingerprint must match exactly.
-	trusted := trustedKeyHashes(home.Signers, a.Proof.Origin)
+	trusted := trustedKeyHashes(reg.Signers, a.Proof.Origin)
 	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
-	if home.demanded || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {
+	if reg.overridesZone || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {
 		return freshness.KeysWithdrawn
 	}
 	return freshness.KeysKept
@@ -136,8 +136,8 @@ func (a *answer) logUnder(log rollback.CurrentLog) freshness.Log {
 	return freshness.OlderLog
 }
 
-func (c *answerCache) zoneOf(country registry.Country, home Registry) freshness.Zone {
-	switch err := c.fetcher.countries.compareZones(country, home.Zone); {
+func (c *answerCache) zoneOf(country registry.Country, reg Registry) freshness.Zone {
+	switch err := c.fetcher.countries.compareZones(country, reg.Zone); {
 	case err == nil:
 		return freshness.KnownZone
 	case errors.Is(err, Unverifiable):
@@ -148,9 +148,9 @@ func (c *answerCache) zoneOf(country registry.Country, home Registry) freshness.
 
 // changesOf reports whether the record (including its strands) or a provider has changed since the answer was fetched.
 // It checks the stored counts and the followed log. An unreadable count is treated as a change to the record.
-func (s countryStore) changesOf(a *answer, n news) (record, provider bool) {
+func (s countryStore) changesOf(a *answer, n logChanges) (record, provider bool) {
 	own, all, err := a.sumCounts(s.entries)
-	counted := all != a.counts
+	counted := all != a.countSum
 	record = err != nil || counted && own != a.Own || n.own == follow.Changed
 	return record, counted || n.providers == follow.Changed
 }

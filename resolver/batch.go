@@ -10,7 +10,7 @@ import (
 // Batch is a list of identifiers that a caller is about to resolve. It lets the resolver prefetch the proofs of uncached
 // identifiers in bulk, and verify their checkpoint once. It changes no result. It is safe for concurrent use.
 type Batch struct {
-	ahead prefetcher
+	prefetch prefetcher
 }
 
 // NewBatch returns a Batch for these identifiers. It does no I/O. Call Find for each identifier, roughly in order, with
@@ -21,12 +21,12 @@ type Batch struct {
 // before NewBatch. If Options.Refresh is positive, that also limits the proof's age.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
-	b.ahead.life, b.ahead.end = context.WithCancel(r.fetcher.runner.Context())
-	b.ahead.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
+	b.prefetch.life, b.prefetch.end = context.WithCancel(r.fetcher.runner.Context())
+	b.prefetch.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
 
 	// A proof is worth prefetching if Find will ask for it, in the country that the identifier names. That excludes cached
 	// answers, and passports that are known to have moved.
-	b.ahead.wanted = func(id registry.ID, fresh bool) bool {
+	b.prefetch.wanted = func(id registry.ID, fresh bool) bool {
 		home, err := r.home(id, nil)
 		return err == nil && home == id.Country() && (fresh || !r.answers.hasRecent(home, id))
 	}
@@ -35,4 +35,4 @@ func (r *Resolver) NewBatch(dids []string) *Batch {
 
 // Close cancels the requests of the batch, and waits for them. Call it as soon as the last Find has returned, because an
 // open batch counts against the prefetch limit that all batches share. It may be called more than once.
-func (b *Batch) Close() { b.ahead.close() }
+func (b *Batch) Close() { b.prefetch.close() }

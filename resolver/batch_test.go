@@ -320,7 +320,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 		for _, did := range dids[:aliceIndex] {
 			rogue.Must(f.resolver.Find(t.Context(), did, q))
 		}
-		q.Batch.ahead.running.Wait()
+		q.Batch.prefetch.running.Wait()
 
 		// Alice's bundle is prefetched. Now the provider withdraws its acceptance of her strand.
 		f.Accept(false)
@@ -382,7 +382,7 @@ func TestBatchPrefetchIsLimitedByAllowedMisses(t *testing.T) {
 	for _, did := range dids {
 		_, _ = f.resolver.Find(t.Context(), did, q)
 	}
-	q.Batch.ahead.running.Wait()
+	q.Batch.prefetch.running.Wait()
 	q.Batch.Close()
 	if ahead.Load() != 2*creditPerMiss {
 		t.Errorf("got %d prefetched bundles for 2 misses, want %d", ahead.Load(), 2*creditPerMiss)

@@ -17,14 +17,14 @@ import (
 // To detect rollbacks, the resolver stores a count for each subject (a record, or a passport's pointer to a vault): the
 // highest number of log entries that was proved for it. A cached answer is valid only while it matches the stored counts, but
 // a Cache has no transactions. Writing the counts first would invalidate the old answer before the new one exists. So a lookup
-// buffers its counts in lookup.due, writes the answer with a copy of them, and then writes the counts. After a crash, the next
+// buffers its counts in lookup.pending, writes the answer with a copy of them, and then writes the counts. After a crash, the next
 // reader completes the writes from that copy.
 
 // answerSaver caches an answer. asked is false for a record that was proved only as a side effect, such as a provider.
 type answerSaver func(a *answer, asked bool)
 
-// dueCount is the copy of a pending count inside a stored answer.
-type dueCount struct {
+// pendingCount is the copy of a pending count inside a stored answer.
+type pendingCount struct {
 	Subject proof.Bytes32 `json:"subject"`
 	Count   []byte        `json:"count"`
 }
@@ -38,10 +38,10 @@ func (s countryStore) lock(id registry.ID) *sync.Mutex {
 }
 
 // count returns the highest proved count of a subject, including the counts that this lookup has not written yet.
-func (l *lookup) count(k merkle.Key) (rollback.Count, error) {
+func (l *lookup) count(k merkle.Key) (rollback.HighWater, error) {
 	c, err := l.storedCount(k)
-	if due, ok := l.due[k]; ok && err == nil {
-		c, _ = c.Merge(due)
+	if pending, ok := l.pending[k]; ok && err == nil {
+		c, _ = c.Merge(pending)
 	}
 	return c, err
 }
@@ -49,12 +49,12 @@ func (l *lookup) count(k merkle.Key) (rollback.Count, error) {
 // readCount is a count that was read from the store. Its slotVersion shows whether this process has written the count
 // since then.
 type readCount struct {
-	count rollback.Count
+	count rollback.HighWater
 	slotVersion
 }
 
 // storedCount reads a count from the store. The result is reused for the current bundle, unless this process writes the count.
-func (l *lookup) storedCount(k merkle.Key) (rollback.Count, error) {
+func (l *lookup) storedCount(k merkle.Key) (rollback.HighWater, error) {
 	if r, ok := l.counts[k]; ok && l.store.versions[r.slot].Load() == r.version {
 		return r.count, nil
 	}
@@ -80,10 +80,10 @@ func (l *lookup) commit(a *answer, asked bool) error {
 	// the way, collect the subjects that have a buffered count.
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
-		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
+		if pending, ok := l.pending[k]; ok && !slices.Contains(subjects, k) {
 			subjects = append(subjects, k)
 			if before.Count > 0 { // the first answer for a record replaces nothing, so it needs no copy of the counts
-				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.Bytes()})
+				a.Due = append(a.Due, pendingCount{proof.Bytes32(k), pending.Bytes()})
 			}
 		}
 		c, err := l.count(k)
@@ -95,16 +95,16 @@ func (l *lookup) commit(a *answer, asked bool) error {
 
 	// If a sum differs from the answer's, a concurrent call has proved something newer. If only a provider has changed, the
 	// answer is still cached, but as partial: it then serves only during an outage.
-	a.partial = a.partial || all != a.counts
+	a.partial = a.partial || all != a.countSum
 	if own == a.Own && !a.past {
 		l.cachePassport(a.ID)
 
 		// End the backoff before caching the answer. A caller that reads the answer may query again at once, as a gate
 		// does after a restore.
 		if !a.partial {
-			l.link.succeeded(a.ID)
+			l.nodeTransport.succeeded(a.ID)
 		}
-		l.keep(a, asked)
+		l.saveAnswer(a, asked)
 	}
 	return l.writeCounts(subjects)
 }
@@ -112,25 +112,25 @@ func (l *lookup) commit(a *answer, asked bool) error {
 // writeCounts writes the buffered counts of these subjects. The error is errBehind if a concurrent call has proved a higher one.
 func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	for _, k := range subjects {
-		failed := l.cache.raise(k, l.due[k])
+		failed := l.cache.raise(k, l.pending[k])
 		err = cmp.Or(err, failed)
-		delete(l.due, k)
+		delete(l.pending, k)
 	}
 	return err
 }
 
 // flushCounts writes all buffered counts, even after a failed request. It returns err, or else the error of the writes.
 func (l *lookup) flushCounts(err error) error {
-	subjects := slices.Collect(maps.Keys(l.due))
+	subjects := slices.Collect(maps.Keys(l.pending))
 	writeErr := l.writeCounts(subjects)
 	return cmp.Or(err, writeErr)
 }
 
 // completeCounts writes the pending counts of a stored answer. It ignores errors: the caller then finds that the counts differ.
 func (s countryStore) completeCounts(a *answer) {
-	for _, due := range a.Due {
-		if c, ok := rollback.ParseCount(due.Count); ok {
-			_ = s.raise(merkle.Key(due.Subject), c)
+	for _, pending := range a.Due {
+		if c, ok := rollback.ParseHighWater(pending.Count); ok {
+			_ = s.raise(merkle.Key(pending.Subject), c)
 		}
 	}
 }

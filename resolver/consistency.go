@@ -28,9 +28,9 @@ type largestCheckpoint struct {
 	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file that was in use when the witnesses were queried
 }
 
-// advance checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest.
+// checkCheckpoint checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest.
 // restarted is the origin of the country's previous log, if any.
-func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
+func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
 		var known largestCheckpoint
 		before, err := l.cache.read(Logs, keyOf(c.Origin), &known)

@@ -19,12 +19,12 @@ import (
 // consistencyProofsKept is the number of cached consistency proofs. It covers about a minute of a busy log's checkpoints.
 const consistencyProofsKept = 64
 
-// checkedLog caches recent verification results for a country's log.
+// proofCache caches recent verification results for a country's log.
 //
 // A consistency proof depends only on hashes, not on its sender or on the trusted keys, so it is never invalidated. The
 // proofs do not say which branch of a forked log is accepted. Only the stored checkpoint decides that, and each fetch
 // reads it.
-type checkedLog struct {
+type proofCache struct {
 	mu                sync.Mutex
 	consistencyProofs []wire.ConsistencyProof // oldest first
 
@@ -35,7 +35,7 @@ type checkedLog struct {
 	verifier *proof.Verifier
 }
 
-func (c *checkedLog) verifierOf(s proof.Sealed, signers *proof.Trust) *proof.Verifier {
+func (c *proofCache) verifierOf(s proof.Sealed, signers *proof.Trust) *proof.Verifier {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -58,7 +58,7 @@ func startOf(g wire.ConsistencyProof) treeHead { return treeHead{g.From.Size, g.
 func endOf(g wire.ConsistencyProof) treeHead   { return treeHead{g.Size, g.Root} }
 
 // add remembers a proof that has been verified.
-func (c *checkedLog) add(g wire.ConsistencyProof) {
+func (c *proofCache) add(g wire.ConsistencyProof) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -75,7 +75,7 @@ func (c *checkedLog) add(g wire.ConsistencyProof) {
 }
 
 // prefix returns the cached consistency proof from the given size to a tree head.
-func (c *checkedLog) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
+func (c *proofCache) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -88,7 +88,7 @@ func (c *checkedLog) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 }
 
 // extends reports whether a chain of remembered proofs leads from small to large.
-func (c *checkedLog) extends(large, small treeHead) bool {
+func (c *proofCache) extends(large, small treeHead) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 

@@ -23,7 +23,7 @@ type countryState struct {
 
 // provedState is the verified state that all lookups in one country share.
 type provedState struct {
-	log       checkedLog
+	log       proofCache
 	zone      atomic.Pointer[loggedZone] // nil before the first check
 	consulted atomic.Int64               // Unix time of the last witness check: see mayConsult
 	steps     *flight.Group[*lookup]     // see lookup.share

@@ -54,9 +54,9 @@ type inZone struct {
 }
 
 func (z inZone) Registry(ctx context.Context, country registry.Country) (Registry, error) {
-	home, err := z.Trust.Registry(ctx, country)
-	home.Zone = z.zone
-	return home, err
+	reg, err := z.Trust.Registry(ctx, country)
+	reg.Zone = z.zone
+	return reg, err
 }
 
 // newResolver returns another resolver, as a second process would have it.

@@ -40,45 +40,45 @@ func (f *fetcher) transportOf(country registry.Country) *transport.Country {
 }
 
 // newLookup returns a lookup at one node. Call its method reset before any request.
-func (f *fetcher) newLookup(country registry.Country, home Registry, url string) *lookup {
-	r := f.remote(country, home, url)
+func (f *fetcher) newLookup(country registry.Country, reg Registry, url string) *lookup {
+	r := f.remote(country, reg, url)
 	return &lookup{
-		country: country, url: url, link: r, waits: home.waits,
-		signers: home.Signers, zone: home.Zone, trustsFile: home.Zone == nil || home.demanded, followed: f.followers[country] != nil,
+		country: country, url: url, nodeTransport: r, waits: reg.waits,
+		signers: reg.Signers, zone: reg.Zone, trustsFile: reg.Zone == nil || reg.overridesZone, followed: f.followers[country] != nil,
 		options: &f.options, store: f.store, historyCache: f.historyCache, proved: r.state.proved,
-		cache: f.store.forCountry(country, nil),
-		due:   map[merkle.Key]rollback.Count{}, counts: map[merkle.Key]readCount{},
+		cache:   f.store.forCountry(country, nil),
+		pending: map[merkle.Key]rollback.HighWater{}, counts: map[merkle.Key]readCount{},
 	}
 }
 
 // fetch asks the nodes of a country for a record, and passes the answer to keep, which caches it. A passport's answer includes
 // the records of its vault providers. If an outage prevents only the proof of a provider, keep still gets the partial answer.
-func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
-	keep answerSaver) (*answer, *Error) {
-	home.inList = q.Batch != nil || q.forBatch
+func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
+	saveAnswer answerSaver) (*answer, *Error) {
+	reg.inList = q.Batch != nil || q.forBatch
 
 	// A Batch may have prefetched the proof. Only the first attempt gets it; the pointer is atomic since attempts can overlap.
 	var ahead atomic.Pointer[prefetched]
 	if q.Batch != nil && !q.byHash && !q.past() {
-		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
+		prefetch := q.Batch.prefetch.take(ctx, country, id, reg, q.Fresh)
 		ahead.Store(&prefetch)
 		if prefetch.group != nil { // the proof is usable only in a lookup at the node that sent it
-			home.startAt = prefetch.node
+			reg.startAt = prefetch.node
 		}
 
 		// A batch's first lookups start together, and many run before any bulk request. They share one connection. A
 		// new connection would cost a handshake for a single proof, and a handshake that loses packets looks like an
 		// unresponsive node.
-		home.oneConnection = q.Batch.ahead.isStarting(id)
+		reg.oneConnection = q.Batch.prefetch.isStarting(id)
 	}
 
-	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
-		l.keep = keep
+	found, failure := f.askGuarded(ctx, country, id, reg, func(ctx context.Context, l *lookup) error {
+		l.saveAnswer = saveAnswer
 		l.began = q.began
 		if prefetch := ahead.Swap(nil); prefetch != nil {
-			l.ahead = *prefetch
+			l.prefetch = *prefetch
 		} else {
-			l.ahead = prefetched{}
+			l.prefetch = prefetched{}
 		}
 
 		a, err := l.resolve(ctx, id, q)
@@ -105,11 +105,11 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 // suggestsLag reports whether an answer may come from a lagging node, and so should be fetched again after the node has
 // caught up.
 func (f *fetcher) suggestsLag(a *answer, q Query) bool {
-	return a.Status == "" && q.confirmsAbsence() || f.newsOf(a, nil).changed()
+	return a.Status == "" && q.confirmsAbsence() || f.logChangesOf(a, nil).changed()
 }
 
 // askGuarded calls ask within the country's concurrency limit and circuit breaker. id is the record that q is about.
-func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, reg Registry,
 	q nodeRequest) (*nodeResult, *Error) {
 	t := f.transportOf(country)
 	leave, err := t.Limits.Enqueue()
@@ -123,37 +123,37 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 		return nil, timeoutError(country)
 	}
 	defer freeSlot()
-	if home.waits {
+	if reg.waits {
 		defer time.AfterFunc(waitingAfter, freeSlot).Stop()
 	}
 
-	done, err := t.Breaker.Admit(ctx, home.Signers, string(id))
+	done, err := t.Breaker.Admit(ctx, reg.Signers, string(id))
 	if err != nil {
 		return nil, admissionError(country, err)
 	}
 	defer done()
-	if home.waits { // it must not be the breaker's probe, for which all other fetches wait
+	if reg.waits { // it must not be the breaker's probe, for which all other fetches wait
 		done()
 	}
 
-	if !home.inList {
+	if !reg.inList {
 		ctx = transport.WithRetryBudget(ctx)
 	}
 
 	began := f.options.Now()
 	generation := f.store.generations.generation(id)
-	found, failure := f.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
+	found, failure := f.ask(ctx, country, reg, func(ctx context.Context, l *lookup) error {
 		l.freeSlot = freeSlot
 		return q(ctx, l)
 	})
-	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil || home.mayHaveWaited(failure) { // not the country's fault
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil || reg.mayHaveWaited(failure) { // not the country's fault
 		return nil, failure
 	}
 
 	if f.options.Backoff {
 		// Skipped if Forget was called for the record during the fetch.
 		generation.ifCurrent(func() {
-			pause := t.Breaker.Report(home.Signers, string(id), breakerFailure(failure, began, t.IsThrottled(home.Nodes)))
+			pause := t.Breaker.Report(reg.Signers, string(id), breakerFailure(failure, began, t.IsThrottled(reg.Nodes)))
 			if failure != nil && failure.Kind.outage() {
 				failure.RetryAfter = pause
 			}
@@ -187,29 +187,29 @@ type nodeResult struct {
 }
 
 // ask runs q against the country's nodes until one succeeds. It hedges: if a node is slow, the next is tried in parallel.
-func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q nodeRequest) (*nodeResult, *Error) {
+func (f *fetcher) ask(ctx context.Context, country registry.Country, reg Registry, q nodeRequest) (*nodeResult, *Error) {
 	t := f.transportOf(country)
-	first := slices.Index(home.Nodes, home.startAt)
+	first := slices.Index(reg.Nodes, reg.startAt)
 	if first < 0 {
-		first = t.Preferred(home.Nodes)
+		first = t.Preferred(reg.Nodes)
 	}
 
-	n := len(home.Nodes)
+	n := len(reg.Nodes)
 	found := make([]*nodeResult, n)
 	failures := make([]*Error, n)
 	var attempts atomic.Int64
 
-	winner := t.Try(ctx, home.Nodes, first, func(try context.Context, i int) transport.Outcome {
+	winner := t.Try(ctx, reg.Nodes, first, func(try context.Context, i int) transport.Outcome {
 		// The timeout includes the wait for a rate limit. A fetch may have no caller to end it, and a Retry-After can be a day.
-		attempt, cancel := context.WithTimeout(try, home.timeout(&f.options))
+		attempt, cancel := context.WithTimeout(try, reg.timeout(&f.options))
 		defer cancel()
 
-		node := t.Node(home.Nodes[i])
-		if attempts.Add(1) > 1 && !node.MayFollow(attempt, t.Node(home.Nodes[first])) {
+		node := t.Node(reg.Nodes[i])
+		if attempts.Add(1) > 1 && !node.MayFollow(attempt, t.Node(reg.Nodes[first])) {
 			return transport.Failed
 		}
 
-		l := f.newLookup(country, home, home.Nodes[i])
+		l := f.newLookup(country, reg, reg.Nodes[i])
 		err := l.askNode(attempt, q)
 		if err == nil {
 			found[i] = &l.found
@@ -223,7 +223,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 		}
 
 		if e.cause == cause.Timeout && attempt.Err() != nil && try.Err() == nil {
-			e.Detail += ": the limit for one node is " + home.timeout(&f.options).String()
+			e.Detail += ": the limit for one node is " + reg.timeout(&f.options).String()
 		}
 		if e.Kind == Unreachable && (errors.Is(err, registry.Quota) || node.IsRateLimited()) {
 			e.rateLimited = true
@@ -244,7 +244,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	if i := slices.IndexFunc(failures, isFatal); i >= 0 {
 		return nil, failures[i]
 	}
-	refused, worst := summarizeFailures(home.Nodes, failures, first)
+	refused, worst := summarizeFailures(reg.Nodes, failures, first)
 	if winner < 0 {
 		return nil, cmp.Or(worst, errorf(Unreachable, "no node of country %s is known", country))
 	}
@@ -255,9 +255,9 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 
 // useNextNode makes later calls start at the node after the currently preferred one.
 func (f *fetcher) useNextNode(ctx context.Context, trust Trust, country registry.Country) {
-	if home, err := trust.Registry(ctx, country); err == nil && len(home.Nodes) > 0 {
+	if reg, err := trust.Registry(ctx, country); err == nil && len(reg.Nodes) > 0 {
 		t := f.transportOf(country)
-		t.Skip(home.Nodes, t.Preferred(home.Nodes))
+		t.Skip(reg.Nodes, t.Preferred(reg.Nodes))
 	}
 }
 

@@ -105,8 +105,8 @@ func timeoutError(country registry.Country) *Error {
 }
 
 // unfinishedError is the error for a caller that gives up while its fetch still runs. The nodes may not be at fault.
-func (f *fetcher) unfinishedError(country registry.Country, home Registry) *Error {
-	for _, url := range home.Nodes {
+func (f *fetcher) unfinishedError(country registry.Country, reg Registry) *Error {
+	for _, url := range reg.Nodes {
 		node := f.transportOf(country).Node(url)
 		if node.IsRateLimited() {
 			return errorf(Unreachable, "cannot get a proof from country %s %s, because %s", country, cause.PhraseInTime, rateLimitCause)

@@ -99,11 +99,11 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	}
 
 	q.Fresh = q.Fresh || q.Linearizable || q.Since != nil
-	a, err := r.follow(ctx, id, q, r.options.Refresh)
+	a, err := r.followMoves(ctx, id, q, r.options.Refresh)
 	if _, unsure := errors.AsType[mismatch](err); unsure {
 		// A cached answer or a prefetched bundle may be out of date, so retry with fresher data.
 		q.Batch = nil
-		a, err = r.follow(ctx, id, q, min(r.options.Refresh, time.Second))
+		a, err = r.followMoves(ctx, id, q, min(r.options.Refresh, time.Second))
 	}
 	if m, ok := errors.AsType[mismatch](err); ok {
 		return nil, m.error
@@ -124,9 +124,9 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 // mismatch wraps an error that arose because the answers of several countries do not fit together.
 type mismatch struct{ error }
 
-// follow follows a record's moves to its current country (DESIGN 14). It starts at the last proved country, so an outage of
+// followMoves follows a record's moves to its current country (DESIGN 14). It starts at the last proved country, so an outage of
 // an earlier one does not matter. It uses cached answers that are younger than ttl.
-func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time.Duration) (*answer, error) {
+func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl time.Duration) (*answer, error) {
 	known, err := r.home(id, q.Stamp)
 	if err != nil {
 		return nil, err

@@ -43,7 +43,7 @@ type follower struct {
 // followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
 type followed struct {
 	table *follow.Table    // nil before the first poll
-	home  Registry         // the trusted keys that verified the table
+	reg   Registry         // the trusted keys that verified the table
 	head  proof.Checkpoint // the newest verified checkpoint
 	end   merkle.Log       // the log up to the last leaf read; behind head while the follower catches up
 
@@ -105,7 +105,7 @@ func (w *follower) run(ctx context.Context) {
 
 // poll reads the log up to its newest checkpoint, or at most leavesAtOnce leaves.
 func (w *follower) poll(ctx context.Context) *Error {
-	home, err := w.trust.Registry(ctx, w.country)
+	reg, err := w.trust.Registry(ctx, w.country)
 	if err != nil {
 		return errorf(classify(err).Kind, "cannot follow country %s: %v", w.country, err)
 	}
@@ -113,9 +113,9 @@ func (w *follower) poll(ctx context.Context) *Error {
 	began := w.fetcher.options.Now()
 	last := w.state.Load()
 	var answered atomic.Bool
-	found, failure := w.fetcher.ask(ctx, w.country, home, func(ctx context.Context, l *lookup) (err error) {
+	found, failure := w.fetcher.ask(ctx, w.country, reg, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
-		err = l.readNewLeaves(ctx, last, home.basis())
+		err = l.readNewLeaves(ctx, last, reg.trustVersion())
 		if !errors.Is(err, registry.Unavailable) {
 			answered.Store(true)
 		}
@@ -131,9 +131,9 @@ func (w *follower) poll(ctx context.Context) *Error {
 		return failure
 	}
 
-	w.fetcher.transportOf(w.country).Breaker.Reached(home.Signers)
-	if !last.continuesAt(found.checkpoint, home.basis()) {
-		next = followed{table: follow.NewTable(followedLeaves), home: home, polled: last.polled}
+	w.fetcher.transportOf(w.country).Breaker.Reached(reg.Signers)
+	if !last.continuesAt(found.checkpoint, reg.trustVersion()) {
+		next = followed{table: follow.NewTable(followedLeaves), reg: reg, polled: last.polled}
 	}
 	w.add(next.table, found.leaves)
 	next.head = found.checkpoint
@@ -149,8 +149,8 @@ func (w *follower) poll(ctx context.Context) *Error {
 
 // continuesAt reports whether the table can be extended to checkpoint c. It cannot after a restore, after a change of
 // trusted keys, or if the gap exceeds the table's capacity.
-func (f *followed) continuesAt(c proof.Checkpoint, b basis) bool {
-	return f.head.Origin == c.Origin && f.home.basis() == b && c.Size-f.end.Size() <= followedLeaves
+func (f *followed) continuesAt(c proof.Checkpoint, b trustVersion) bool {
+	return f.head.Origin == c.Origin && f.reg.trustVersion() == b && c.Size-f.end.Size() <= followedLeaves
 }
 
 func (w *follower) publish(state *followed) {
@@ -192,7 +192,7 @@ func (w *follower) backfill(ctx context.Context) error {
 
 	ctx, cancel := context.WithTimeout(ctx, backfillTakes)
 	defer cancel()
-	found, failure := w.fetcher.ask(ctx, w.country, state.home, func(ctx context.Context, l *lookup) (err error) {
+	found, failure := w.fetcher.ask(ctx, w.country, state.reg, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
 		return l.readLeavesAt(ctx, state.head, from, to)
 	})

@@ -65,8 +65,8 @@ func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, r
 			MaxStale: LongestStale,
 			Transport: inProcess(func(r *http.Request) http.Handler {
 				if r.URL.Host == "xa" {
-					_, isCopy := hung.LoadOrStore(r.URL.String(), true)
-					if !isCopy {
+					_, isHedge := hung.LoadOrStore(r.URL.String(), true)
+					if !isHedge {
 						requests.Add(1)
 					}
 					<-r.Context().Done()
@@ -310,9 +310,9 @@ func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
 		policy := merkle.PolicyKey("xz")
 
 		// Pretend that a second policy was proved. That counts only if the country's own log has proved it.
-		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.Count{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
+		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
 		f.mustResolve(f.Vault)
-		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.Count{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
+		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
 		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 
 		// The node of xz answers from a log of xa.

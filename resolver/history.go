@@ -39,7 +39,7 @@ func (c *answerCache) history(ctx context.Context, country registry.Country, id 
 	reg Registry) (*proof.Subject, error) {
 	began := c.store.generations.generation(id)
 	found, failure := c.fetcher.askGuarded(ctx, country, id, reg, func(ctx context.Context, l *lookup) error {
-		l.keep = c.answerSaver(id, reg, began)
+		l.saveAnswer = c.answerSaver(id, reg, began)
 		l.began = began
 		l.beginZoneCheck()
 

@@ -32,21 +32,21 @@ func (r Registry) timeout(o *Options) time.Duration {
 
 // fetchLinearizable is fetch for Query.Linearizable. A node that waits in vain looks like one that is down, so an ordinary fetch
 // tells the two apart. If that one succeeds, its answer is marked as late.
-func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
-	keep answerSaver) (*answer, *Error) {
+func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
+	saveAnswer answerSaver) (*answer, *Error) {
 	waiting := f.countries.of(country).waiting
 	if !waiting.TryAcquire(1) {
 		return nil, errorf(Unreachable, "more than %d linearizable lookups are waiting for country %s", maxWaiting, country)
 	}
-	home.waits = true
-	a, failure := f.fetch(ctx, country, id, home, q, keep)
+	reg.waits = true
+	a, failure := f.fetch(ctx, country, id, reg, q, saveAnswer)
 	waiting.Release(1)
-	if failure == nil || !home.mayHaveWaited(failure) {
+	if failure == nil || !reg.mayHaveWaited(failure) {
 		return a, failure
 	}
 
-	home.waits = false
-	a, failure = f.fetch(ctx, country, id, home, q, keep)
+	reg.waits = false
+	a, failure = f.fetch(ctx, country, id, reg, q, saveAnswer)
 	if failure != nil {
 		return nil, failure
 	}

@@ -25,10 +25,10 @@ import (
 // lookup is one attempt to resolve a record at one node. It fetches bundles (a record's history with its Merkle proofs),
 // and verifies them against the trust file and against everything that was proved before.
 type lookup struct {
-	country registry.Country
-	url     string // the node's URL; it may contain a password
-	link    link
-	waits   bool // the record's bundle must include every acknowledged write. A provider's history is checked against that bundle
+	country       registry.Country
+	url           string // the node's URL; it may contain a password
+	nodeTransport nodeTransport
+	waits         bool // the record's bundle must include every acknowledged write. A provider's history is checked against that bundle
 
 	signers    *proof.Trust
 	zone       *Zone // the root zone, which lists each country's keys; may be nil
@@ -55,11 +55,11 @@ type lookup struct {
 
 	lost map[merkle.Key]loss // strands and records that a restore has rolled back
 
-	due    map[merkle.Key]rollback.Count // counts that are proved but not yet written: see commit.go
-	keep   answerSaver                   // caches an answer
-	counts map[merkle.Key]readCount      // counts that were already read from the cache
+	pending    map[merkle.Key]rollback.HighWater // counts that are proved but not yet written: see commit.go
+	saveAnswer answerSaver                       // caches an answer
+	counts     map[merkle.Key]readCount          // counts that were already read from the cache
 
-	ahead            prefetched    // prefetched data, until takePrefetched consumes it
+	prefetch         prefetched    // prefetched data, until takePrefetched consumes it
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
 	prefetchedGroup  *group        // the group of that bundle
 
@@ -73,7 +73,7 @@ func (l *lookup) reset(how wire.Consistency) (err error) {
 	l.consistency = how
 	l.histories = map[merkle.Key]*proof.Subject{}
 	l.lost = map[merkle.Key]loss{}
-	l.node, err = l.link.client(how)
+	l.node, err = l.nodeTransport.client(how)
 	return err
 }
 
@@ -99,7 +99,7 @@ func isOrganisation(record *proof.Subject) bool { return record.OrgStatus() != "
 // with the error.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	l.beginZoneCheck()
-	if l.link.isRateLimited() { // every bundle needs the zone check, so let the check use the limited quota first
+	if l.nodeTransport.isRateLimited() { // every bundle needs the zone check, so let the check use the limited quota first
 		if err := l.awaitZoneCheck(ctx); err != nil {
 			return nil, err
 		}
@@ -199,7 +199,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 	found.Extensible = l.extensibleOf(found, a)
 
 	// These sums must match the stored counts for the cached answer to be valid. A lost subject keeps its old stored count.
-	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
+	found.Own, found.countSum, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
 		if count := l.lost[k].count; count > 0 {
 			return count, nil
 		}

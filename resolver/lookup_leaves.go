@@ -14,7 +14,7 @@ import (
 // This file reads a log's leaves from one node, for a follower. The results are stored in lookup.found.
 
 // readNewLeaves verifies the node's checkpoint, and reads up to leavesAtOnce leaves after the end of last.
-func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b basis) error {
+func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b trustVersion) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
 	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the smallest bundle

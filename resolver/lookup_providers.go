@@ -25,7 +25,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		return a, nil
 	}
 
-	l.link.reached() // close the breaker now, so that callers waiting for the probe do not also wait for its providers
+	l.nodeTransport.reached() // close the breaker now, so that callers waiting for the probe do not also wait for its providers
 	for some := range slices.Chunk(providers, providersAtOnce) {
 		if err := l.proveProviders(ctx, a, some); err != nil {
 			return a, err

@@ -43,11 +43,11 @@ func (l *lookup) share(step string, work nodeRequest) *sharedStep {
 // sibling returns a new lookup at the same node, which can outlive l.
 func (l *lookup) sibling() *lookup {
 	return &lookup{
-		country: l.country, url: l.url, link: l.link,
+		country: l.country, url: l.url, nodeTransport: l.nodeTransport,
 		signers: l.signers, zone: l.zone, trustsFile: l.trustsFile, followed: l.followed,
 		options: l.options, store: l.store, historyCache: l.historyCache, proved: l.proved,
-		cache: l.store.forCountry(l.country, nil), keep: l.keep,
-		due: map[merkle.Key]rollback.Count{}, counts: map[merkle.Key]readCount{},
+		cache: l.store.forCountry(l.country, nil), saveAnswer: l.saveAnswer,
+		pending: map[merkle.Key]rollback.HighWater{}, counts: map[merkle.Key]readCount{},
 	}
 }
 

@@ -31,7 +31,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 
 	// Refuse a log that is known to have forked. Bundles that were prefetched together run the shared checks only once.
 	shared := l.sharedChecksOf(b)
-	_, err = shared.honest.run(l, func() (struct{}, error) {
+	_, err = shared.noFork.run(l, func() (struct{}, error) {
 		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
 	})
 	if err != nil {
@@ -54,7 +54,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	}
 
 	now := l.options.Now()
-	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
+	here := func(registry.ID) registry.Country { return l.country } // Resolver.followMoves checks that this is the right country
 	a, err := shared.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
 		s, err := l.subject(k, claimed)
 		cacheErr = cmp.Or(cacheErr, err)
@@ -70,7 +70,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	}
 
 	// Check that the log extends the earlier checkpoints, that no count has fallen, and that no removed key was used.
-	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
+	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.checkCheckpoint(ctx, b.Sealed(), a.Checkpoint) })
 	if err != nil {
 		return nil, l.cache.saveEvidence(err, l.signers)
 	}

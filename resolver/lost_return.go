@@ -47,7 +47,7 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer,
 func (r *Resolver) markAbroad(a *answer, sources []*answer) (since []byte, _ error) {
 	k := merkle.RecordKey(string(a.ID))
 	for _, d := range slices.Backward(sources) {
-		marks, err := r.store.forCountry(d.country, nil).marks(k, rollback.Count{})
+		marks, err := r.store.forCountry(d.country, nil).marks(k, rollback.HighWater{})
 		if err != nil {
 			return nil, err
 		}

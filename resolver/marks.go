@@ -74,7 +74,7 @@ func lostError(id registry.ID, needs repair.Needs) error {
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
 // needs returns what must be signed again for a record whose registry was restored after the count known was stored.
-func (s countryStore) needs(record *proof.Subject, known rollback.Count) (all repair.Needs, _ error) {
+func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.Needs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
 		return all, err
@@ -99,7 +99,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	}
 
 	s.country = registry.Country(home)
-	marks, err := s.marks(record.Key, rollback.Count{})
+	marks, err := s.marks(record.Key, rollback.HighWater{})
 	if err != nil {
 		return none, err
 	}
@@ -108,7 +108,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 }
 
 // marks returns the record's stored mark, if any. It adds a mark derived from the count known, if that is newer.
-func (s countryStore) marks(k merkle.Key, known rollback.Count) ([]repair.Mark, error) {
+func (s countryStore) marks(k merkle.Key, known rollback.HighWater) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
 	if err != nil || raw == nil {

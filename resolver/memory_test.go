@@ -53,9 +53,9 @@ func BenchmarkMemory(b *testing.B) {
 	op, d := UsualPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())
 	a := &answer{
-		fetched: time.Now(),
-		counts:  4,
-		strands: make([]Key, 1),
+		fetched:  time.Now(),
+		countSum: 4,
+		strands:  make([]Key, 1),
 		Result: Result{
 			Kind:    registry.Passport,
 			Status:  registry.Active,
@@ -83,7 +83,7 @@ func BenchmarkMemory(b *testing.B) {
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
-			count := rollback.Count{Opening: merkle.Opening{Count: 3}, Epoch: uint64(now), Iat: uint64(op.Iat)}
+			count := rollback.HighWater{Opening: merkle.Opening{Count: 3}, Epoch: uint64(now), Iat: uint64(op.Iat)}
 			_ = cache.Update(Counts, k, func([]byte) []byte { return count.Bytes() })
 		}
 	}

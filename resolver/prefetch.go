@@ -117,14 +117,14 @@ func positionsOf(dids []string) map[registry.ID]position {
 
 // take removes and returns the prefetched data of a record, or the zero value if there is none that can be used.
 // It also starts the request for the next group when that is due.
-func (r *prefetcher) take(ctx context.Context, country registry.Country, id registry.ID, home Registry, fresh bool) prefetched {
+func (r *prefetcher) take(ctx context.Context, country registry.Country, id registry.ID, reg Registry, fresh bool) prefetched {
 	at, listed := r.positions()[id]
-	if !listed || at.country != country || len(home.Nodes) == 0 {
+	if !listed || at.country != country || len(reg.Nodes) == 0 {
 		return prefetched{}
 	}
 
-	g := r.advanceTo(at, home, fresh)
-	if g == nil || home.waits && !g.waits {
+	g := r.advanceTo(at, reg, fresh)
+	if g == nil || reg.waits && !g.waits {
 		return prefetched{}
 	}
 
@@ -132,9 +132,9 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
-	if silence.Is(context.Cause(g.waiting)) && r.patience(home) >= silence.Patience {
+	if silence.Is(context.Cause(g.waiting)) && r.patience(reg) >= silence.HedgeDelay {
 		// Switch to the next node. Otherwise the lookup's own request would stall at the same node.
-		r.fetcher.transportOf(country).Skip(home.Nodes, slices.Index(home.Nodes, g.node))
+		r.fetcher.transportOf(country).Skip(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
 	if !g.isDone() {
 		return prefetched{}
@@ -178,7 +178,7 @@ func (g *group) isDone() bool {
 }
 
 // advanceTo returns the group that covers a position, or nil. It starts the groups that are due.
-func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering *group) {
+func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -195,14 +195,14 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 
 	// If no group is ahead of this position, start one with the available credit.
 	if len(q.groups) == 0 || q.groups[len(q.groups)-1].from <= at.index {
-		r.startGroup(at, next, home, fresh)
+		r.startGroup(at, next, reg, fresh)
 		return covering
 	}
 
 	// Further groups must be full, and start only if the link is slower than the caller.
 	hasToWait := covering != nil && !covering.isDone()
 	for hasToWait && q.credit >= q.pace.Size && !q.fillsLine() {
-		if !r.startGroup(at, q.groups[len(q.groups)-1].to, home, fresh) {
+		if !r.startGroup(at, q.groups[len(q.groups)-1].to, reg, fresh) {
 			break
 		}
 	}
@@ -222,7 +222,7 @@ func (q *queue) fillsLine() bool {
 }
 
 // startGroup starts the request for the identifiers from an index on, and reports whether it could. The caller holds r.mu.
-func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool) bool {
+func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool) bool {
 	q := at.queue
 	now := r.fetcher.options.Now()
 	size := min(q.credit, q.pace.Size, len(q.ids)-from)
@@ -234,10 +234,10 @@ func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool
 		return false
 	}
 
-	g := &group{from: from, to: from + size, node: home.Nodes[t.Preferred(home.Nodes)], signers: home.Signers,
-		waits: home.waits, pace: q.pace, fetched: now, done: make(chan struct{})}
+	g := &group{from: from, to: from + size, node: reg.Nodes[t.Preferred(reg.Nodes)], signers: reg.Signers,
+		waits: reg.waits, pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
-	g.waiting, stopWaiting = t.UntilSilence(r.life, r.patience(home), g.node)
+	g.waiting, stopWaiting = t.UntilSilence(r.life, r.patience(reg), g.node)
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
@@ -245,7 +245,7 @@ func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool
 	r.running.Go(func() {
 		defer stopWaiting()
 		defer close(g.done)
-		r.fill(q, g, home, fresh)
+		r.fill(q, g, reg, fresh)
 	})
 	return true
 }
@@ -268,19 +268,19 @@ func (r *prefetcher) makeRoom(at position) bool {
 
 // patience returns the idle timeout for lookups that wait for a group. The timeout leaves time to retry on another
 // node.
-func (r *prefetcher) patience(home Registry) time.Duration {
-	if len(home.Nodes) > 1 || r.fetcher.options.Silence > 0 {
-		return min(r.fetcher.options.Timeout/4, silence.Patience)
+func (r *prefetcher) patience(reg Registry) time.Duration {
+	if len(reg.Nodes) > 1 || r.fetcher.options.Silence > 0 {
+		return min(r.fetcher.options.Timeout/4, silence.HedgeDelay)
 	}
 	return r.fetcher.options.Timeout / 4
 }
 
 // fill fetches the bundles of a group, except those that are cached. It refunds the credit for the skipped ones.
-func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
+func (r *prefetcher) fill(q *queue, g *group, reg Registry, fresh bool) {
 	ids := slices.DeleteFunc(slices.Clone(q.ids[g.from:g.to]), func(id registry.ID) bool { return !r.wanted(id, fresh) })
 	var err error
 	if len(ids) > 1 {
-		err = r.request(q.country, g, home, ids)
+		err = r.request(q.country, g, reg, ids)
 	}
 	g.arrived = r.fetcher.options.Now()
 
@@ -296,8 +296,8 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 }
 
 // request sends the request for a group, within the country's concurrency limit, and stores the response in g.
-func (r *prefetcher) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
-	remote := r.fetcher.remote(country, home, g.node)
+func (r *prefetcher) request(country registry.Country, g *group, reg Registry, ids []registry.ID) error {
+	remote := r.fetcher.remote(country, reg, g.node)
 	remote.compress = g.pace.Slow
 	var how wire.Consistency
 	request := (*client.Client).Bundles
@@ -328,7 +328,7 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 		return err
 	}
 
-	g.shared = remote.state.proved.newSharedChecks(g.head, home.Signers)
+	g.shared = remote.state.proved.newSharedChecks(g.head, reg.Signers)
 	g.parts = make(map[registry.ID]prefetched, len(texts))
 	for i, text := range texts {
 		g.parts[ids[i]] = prefetched{g, text, generations[i]}
@@ -353,8 +353,8 @@ func (r *prefetcher) close() {
 // takePrefetched returns the bundle that was prefetched for this lookup, if it is what the lookup's node would answer to q.
 // Otherwise, and on any later call, it returns nil.
 func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
-	p := l.ahead
-	l.ahead = prefetched{}
+	p := l.prefetch
+	l.prefetch = prefetched{}
 	if p.group == nil || q.Version != "" {
 		return nil
 	}

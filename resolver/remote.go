@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// link is the interface through which the verification code uses the transport.
-type link interface {
+// nodeTransport is the interface through which the verification code uses the transport.
+type nodeTransport interface {
 	// client returns a client of the lookup's node. It opens no connection.
 	client(wire.Consistency) (*client.Client, error)
 
@@ -54,10 +54,10 @@ type remote struct {
 	oneConnection bool // see Registry
 }
 
-func (f *fetcher) remote(country registry.Country, home Registry, url string) *remote {
+func (f *fetcher) remote(country registry.Country, reg Registry, url string) *remote {
 	return &remote{options: &f.options, state: f.countries.of(country), cache: f.store.forCountry(country, nil),
-		url: url, next: cmp.Or(home.Transport, f.options.Transport), signers: home.Signers, oneConnection: home.oneConnection,
-		timeout: home.timeout(&f.options)}
+		url: url, next: cmp.Or(reg.Transport, f.options.Transport), signers: reg.Signers, oneConnection: reg.oneConnection,
+		timeout: reg.timeout(&f.options)}
 }
 
 func (r *remote) client(how wire.Consistency) (*client.Client, error) {

@@ -106,7 +106,7 @@ func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 		// Pretend that the resolver has seen three policies. The restored registry has one.
 		s := f.resolver.store.forCountry(rogue.Country, nil)
 		policy := merkle.PolicyKey(string(rogue.Country))
-		rogue.Must(0, s.raise(policy, rollback.Count{Opening: merkle.Opening{Count: 3}, Epoch: f.Epoch}))
+		rogue.Must(0, s.raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 3}, Epoch: f.Epoch}))
 		f.restore(f.Fork())
 		f.wantEndpoint(endpoint)
 		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.Epoch != 2 {

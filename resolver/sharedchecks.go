@@ -12,7 +12,7 @@ import (
 // and policy. They share one sharedChecks, so each check runs once for the group.
 type sharedChecks struct {
 	*proof.Verifier
-	honest    memo[struct{}]             // checks that there is no evidence of a fork
+	noFork    memo[struct{}]             // checks that there is no evidence of a fork
 	restarted memo[string]               // compares with earlier checkpoints; yields the log that a restore replaced, if any
 	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal a restore has lost
 }

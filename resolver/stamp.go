@@ -47,10 +47,10 @@ func (s *Stamp) invalidate() {
 }
 
 // addDependency records that the result uses a country's cached answer. s may be nil.
-func (s *Stamp) addDependency(good period, country registry.Country, home Registry) {
+func (s *Stamp) addDependency(good period, country registry.Country, reg Registry) {
 	if s != nil { // clone the country: it may be a substring of a large request, which must not stay in memory
 		country = registry.Country(strings.Clone(string(country)))
-		s.countries = append(s.countries, countryDependency{country, home.Signers, home.zoneStale(), good})
+		s.countries = append(s.countries, countryDependency{country, reg.Signers, reg.zoneStale(), good})
 	}
 }
 
@@ -62,12 +62,12 @@ func (r *Resolver) Current(s *Stamp) bool {
 
 	now := r.options.Now()
 	for _, a := range s.countries {
-		home, err := r.trust.Registry(r.fetcher.runner.Context(), a.country)
+		reg, err := r.trust.Registry(r.fetcher.runner.Context(), a.country)
 		if err != nil || !a.good.has(now) {
 			return false
 		}
-		sameTrust := home.Signers == a.signers && home.zoneStale() == a.zoneStale
-		if !sameTrust || r.fetcher.countries.compareZones(a.country, home.Zone) != nil {
+		sameTrust := reg.Signers == a.signers && reg.zoneStale() == a.zoneStale
+		if !sameTrust || r.fetcher.countries.compareZones(a.country, reg.Zone) != nil {
 			return false
 		}
 	}

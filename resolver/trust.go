@@ -31,25 +31,25 @@ type Registry struct {
 	Zone      *Zone             // nil without a root zone
 	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
 
-	demanded bool   // Signers come from a trust file that overrides the root zone: see Demanding
-	startAt  string // the node that this fetch queries first; if empty, the preferred node
+	overridesZone bool   // Signers come from a trust file that overrides the root zone: see Demanding
+	startAt       string // the node that this fetch queries first; if empty, the preferred node
 
 	oneConnection bool // this fetch and its shared steps must not open extra connections
 	inList        bool // this fetch belongs to a Batch
 	waits         bool // this fetch must include every acknowledged write: see linearizable.go
 }
 
-// basis identifies the trusted keys and the root zone that a registry's answers are verified against.
-type basis struct {
+// trustVersion identifies the trusted keys and the root zone that a registry's answers are verified against.
+type trustVersion struct {
 	signers proof.Bytes32
 	zone    registry.ZoneVersion // zero without a root zone
 }
 
-func (r Registry) basis() basis {
+func (r Registry) trustVersion() trustVersion {
 	if r.Zone == nil {
-		return basis{signers: r.Signers.Sum()}
+		return trustVersion{signers: r.Signers.Sum()}
 	}
-	return basis{r.Signers.Sum(), r.Zone.Version}
+	return trustVersion{r.Signers.Sum(), r.Zone.Version}
 }
 
 // Federation is a Trust that knows which countries have left the federation. It lets a resolver find a passport that has
@@ -143,7 +143,7 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 			continue
 		}
 		r.Signers = d.signersIn(zoneSigners.Zone(), country)
-		r.demanded = true
+		r.overridesZone = true
 		if slices.ContainsFunc(log.Keys, func(key string) bool { return !zoneSigners.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
 				log.Origin)

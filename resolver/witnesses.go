@@ -22,9 +22,9 @@ import (
 // Options.Silence it is shorter, so that one silent witness does not use up the deadline of a server's first request.
 func (l *lookup) witnessGrace() time.Duration {
 	if l.options.Silence > 0 {
-		return min(silence.Patience, l.options.Silence/2)
+		return min(silence.HedgeDelay, l.options.Silence/2)
 	}
-	return silence.Patience
+	return silence.HedgeDelay
 }
 
 // askWitnesses compares c with the latest checkpoint of each witness. A witness is not trusted either: only a checkpoint
@@ -82,7 +82,7 @@ func (l *lookup) compareWithWitnesses(ctx context.Context, c proof.Checkpoint, a
 // askWitness fetches and verifies a witness's latest checkpoint. It returns the zero Checkpoint if the witness has
 // none.
 func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
-	signed, err := l.link.witness(w.URL).Latest(ctx, origin)
+	signed, err := l.nodeTransport.witness(w.URL).Latest(ctx, origin)
 	if err != nil || signed == "" {
 		return c, err
 	}

@@ -152,12 +152,12 @@ func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 // Inspect checks a registry as a whole. It verifies the present checkpoint, compares it with those of the
 // witnesses again, and returns which zone the registry follows. The errors are those of Resolve.
 func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Proof, z registry.ZoneVersion, _ error) {
-	home, err := r.trust.Registry(ctx, country)
+	reg, err := r.trust.Registry(ctx, country)
 	if err != nil {
 		return p, z, classify(err)
 	}
 
-	found, failure := r.fetcher.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
+	found, failure := r.fetcher.ask(ctx, country, reg, func(ctx context.Context, l *lookup) error {
 		a, err := l.provePolicyAndZone(ctx)
 		if err != nil {
 			return err

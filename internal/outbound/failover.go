@@ -45,7 +45,7 @@ type failover struct {
 
 	mu     sync.Mutex
 	pools  map[string]*pool // by URL.Host
-	spares map[string]*pool // by URL.Host: see copies.go
+	spares map[string]*pool // by URL.Host: see hedge.go
 }
 
 // pool is a set of connections. Its fields do not change.

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// Patience is how long a node may be silent before Hedge asks the next one too.
-const Patience = 2 * time.Second
+// HedgeDelay is how long a node may be silent before Hedge asks the next one too.
+const HedgeDelay = 2 * time.Second
 
 // Try asks one node, and reports whether its answer settles the question. It returns soon after ctx ends. Each call
-// of alive gives the node a new Patience; alive is safe for concurrent use.
+// of alive gives the node a new HedgeDelay; alive is safe for concurrent use.
 type Try func(ctx context.Context, node int, alive func()) (settled bool)
 
 // Hedge asks the nodes 0 to n-1 in turn, beginning with first. It returns the node that has settled the question,
 // or -1. After a failure it asks the next node at once. After a silence it asks the next node too, and the silent
-// one can still win. While it waits for a silent node, it asks the failed ones again, once in each Patience: they
+// one can still win. While it waits for a silent node, it asks the failed ones again, once in each HedgeDelay: they
 // may be electing its successor.
 //
 // Tries of different nodes can run at the same time, those of one node cannot. All have ended when Hedge returns.
@@ -65,13 +65,13 @@ func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner in
 	defer cancel()
 	ended := make(chan struct{})
 	other := -1
-	backup := after(Patience, func() {
+	backup := after(HedgeDelay, func() {
 		if len(rest) > 0 && !h.awaitPermission(ctx, node, ended) {
 			return
 		}
 
 		other = h.inTurn(ctx, rest, failed)
-		for other < 0 && sleep(ended, Patience) && ctx.Err() == nil {
+		for other < 0 && sleep(ended, HedgeDelay) && ctx.Err() == nil {
 			other = h.inTurn(ctx, slices.Concat(rest, failed), nil)
 		}
 		if other >= 0 {
@@ -94,7 +94,7 @@ func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner in
 // awaitPermission waits until hedging is allowed, or the silent node's try has ended. It returns false if the question is settled.
 func (h hedge) awaitPermission(ctx context.Context, silent int, ended <-chan struct{}) bool {
 	for !h.allowed(silent) {
-		if !sleep(ended, Patience/20) {
+		if !sleep(ended, HedgeDelay/20) {
 			break
 		}
 	}

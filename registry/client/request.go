@@ -92,7 +92,7 @@ func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
 // ping calls alive for as long as a node says that it lives. A slow write then stays with that node: all nodes
 // pass their writes to one leader, and a copy would only add to its load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
-	return silence.Every(ctx, silence.Patience/4, func(ctx context.Context) {
+	return silence.Every(ctx, silence.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})
 		if err != nil {
 			return

@@ -9,25 +9,25 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Count is the high-water mark for one subject. Its stored form is:
+// HighWater is the high-water mark for one subject. Its stored form is:
 //
 //	chain (32 bytes) ‖ standing (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
-type Count struct {
+type HighWater struct {
 	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's status (Standing)
 	Epoch          uint64 // restore epoch of the log that proved it
 	Iat            uint64 // for a strand: issue time of the provider's last acceptance or withdrawal
 }
 
 // Bytes returns the stored form.
-func (c Count) Bytes() []byte {
+func (c HighWater) Bytes() []byte {
 	raw := append(c.Chain[:], byte(c.Status))
 	raw = binary.AppendUvarint(raw, c.Count)
 	raw = binary.AppendUvarint(raw, c.Epoch)
 	return binary.AppendUvarint(raw, c.Iat)
 }
 
-// ParseCount decodes the stored form. It returns the zero Count for nil.
-func ParseCount(raw []byte) (c Count, ok bool) {
+// ParseHighWater decodes the stored form. It returns the zero HighWater for nil.
+func ParseHighWater(raw []byte) (c HighWater, ok bool) {
 	r := bytes.NewBuffer(raw)
 	copy(c.Chain[:], r.Next(len(c.Chain)))
 	status, _ := r.ReadByte()
@@ -44,7 +44,7 @@ var ErrBehind = errors.New("the proof has fewer entries than an earlier one")
 
 // Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge
 // accepts a lower count from a later log, so call Decide first.
-func (c Count) Merge(proved Count) (Count, error) {
+func (c HighWater) Merge(proved HighWater) (HighWater, error) {
 	switch {
 	case proved.Count < c.Count && proved.Epoch <= c.Epoch:
 		return c, ErrBehind

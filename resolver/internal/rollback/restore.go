@@ -22,7 +22,7 @@ const (
 // Facts are the inputs of Decide for one subject.
 type Facts struct {
 	Kind          Kind
-	Known, Proved Count
+	Known, Proved HighWater
 
 	// These matter only for a Record after a restore.
 	Extends      bool // the record's history begins with the known entries
@@ -73,7 +73,7 @@ func Decide(f Facts) Verdict {
 // Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is nil if no
 // mark is stored. The count can be newer than the stored mark if an earlier release wrote the count, or if a provider
 // was proved without its history.
-func Marks(stored *repair.Mark, known Count) []repair.Mark {
+func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, Epoch: known.Epoch}
 	switch {
 	case stored == nil:

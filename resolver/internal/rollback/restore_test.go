@@ -8,14 +8,14 @@ import (
 	"github.com/dcann/dcann/registry/repair"
 )
 
-func count(entries, epoch, iat uint64) Count {
-	return Count{merkle.Opening{Count: entries}, epoch, iat}
+func count(entries, epoch, iat uint64) HighWater {
+	return HighWater{merkle.Opening{Count: entries}, epoch, iat}
 }
 
 func TestMerge(t *testing.T) {
 	known := count(3, 1, 100)
 	for name, test := range map[string]struct {
-		proved, want Count
+		proved, want HighWater
 		refused      bool
 	}{
 		"the same":                {known, known, false},
@@ -65,7 +65,7 @@ func TestMarks(t *testing.T) {
 	stored := mark(3, 1)
 	for name, test := range map[string]struct {
 		stored *repair.Mark
-		known  Count
+		known  HighWater
 		want   []repair.Mark
 	}{
 		"only a count":                    {nil, count(2, 1, 0), []repair.Mark{mark(2, 1)}},

@@ -18,7 +18,7 @@ type Country struct {
 	Limits  *Limits
 	Breaker *Breaker
 
-	copies   budget // for copies of a stalled request
+	hedges   budget // for copies of a stalled request
 	attempts budget // for attempts at another node while the first is slow
 	retries  retryBudget
 
@@ -47,7 +47,7 @@ func (c *Country) Node(url string) *Node {
 
 // Hedges returns the number of duplicates sent for stalled requests, and the number of parallel attempts started
 // because a node was slow.
-func (c *Country) Hedges() (copies, attempts uint64) { return c.copies.hedges(), c.attempts.hedges() }
+func (c *Country) Hedges() (hedges, attempts uint64) { return c.hedges.hedges(), c.attempts.hedges() }
 
 // UntilSilence returns a context that ends when none of these nodes has sent anything for limit.
 func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {

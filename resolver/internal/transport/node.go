@@ -85,7 +85,7 @@ func (n *Node) received(kind Kind) {
 
 // completed records a complete response. latency is its time to first byte.
 func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
-	n.country.copies.earn()
+	n.country.hedges.earn()
 	n.country.attempts.earn()
 	n.country.retries.earn()
 
@@ -133,7 +133,7 @@ const (
 
 // diagnose classifies a pending request by the time of its last progress. Each duplicate already sent lengthens the
 // wait before the next one.
-func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
+func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -142,7 +142,7 @@ func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
 	if kind == Waiting {
 		stall = longestStall
 	}
-	if time.Since(progress) < stall+time.Duration(copies)*stall/2 {
+	if time.Since(progress) < stall+time.Duration(hedges)*stall/2 {
 		return onItsWay
 	}
 

@@ -65,7 +65,7 @@ func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 
 	silentSince := time.Now().Add(-silent)
 	overtakes := func(url string) bool { return c.Node(url).hasCompletedSince(silentSince) }
-	return silent >= silence.Patience && slices.ContainsFunc(urls, overtakes)
+	return silent >= silence.HedgeDelay && slices.ContainsFunc(urls, overtakes)
 }
 
 // Preferred returns the index of the node to try first.

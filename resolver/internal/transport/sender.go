@@ -30,8 +30,8 @@ type Sender struct {
 
 // RoundTrip implements http.RoundTripper. A request with a body needs GetBody.
 func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
-	x := &exchange{sender: s, request: r, ended: make(chan *transfer), claim: claim{budget: &s.Node.country.copies}}
-	ctx := outbound.WithCopies(r.Context())
+	x := &exchange{sender: s, request: r, ended: make(chan *httpCall), claim: claim{budget: &s.Node.country.hedges}}
+	ctx := outbound.WithHedging(r.Context())
 	if s.Silence > 0 {
 		var stop func()
 		ctx, stop = s.Node.withIdleTimeout(ctx, s.Silence, &x.activity)
@@ -39,7 +39,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	result := x.run(ctx)
-	x.claim.settle(x.copiesWereNeedless(result))
+	x.claim.settle(x.hedgesWereNeedless(result))
 	s.Node.noteResult(result.err)
 	if result.panicked != nil {
 		panic(result.panicked)
@@ -56,18 +56,18 @@ type exchange struct {
 	sender   Sender
 	request  *http.Request
 	activity silence.Activity // progress of this request only, such as connection setup
-	ended    chan *transfer
+	ended    chan *httpCall
 
-	original *transfer
-	latest   *transfer // the original, until there is a copy
-	copies   int
+	original *httpCall
+	latest   *httpCall // the original, until there is a copy
+	hedges   int
 	running  int
 	claim    claim
 }
 
 // run returns the first transfer that gets a final response, or the original transfer if none does. It waits for all
 // transfers to end.
-func (x *exchange) run(ctx context.Context) *transfer {
+func (x *exchange) run(ctx context.Context) *httpCall {
 	x.original = x.start(ctx)
 	defer x.stop()
 
@@ -101,7 +101,7 @@ func (x *exchange) check(ctx context.Context) {
 		}
 	}
 
-	d := x.sender.Node.diagnose(x.sender.Kind, progress, x.copies)
+	d := x.sender.Node.diagnose(x.sender.Kind, progress, x.hedges)
 	if d == onItsWay || ctx.Err() != nil {
 		return
 	}
@@ -112,22 +112,22 @@ func (x *exchange) check(ctx context.Context) {
 	if x.latest != x.original {
 		x.latest.cancel()
 	}
-	x.copies++
+	x.hedges++
 	x.start(ctx)
 }
 
-// copiesWereNeedless reports whether the original request would have succeeded without copies. That is always assumed
+// hedgesWereNeedless reports whether the original request would have succeeded without copies. That is always assumed
 // at a slow node, where a copy that wins has probably only found a shorter queue.
-func (x *exchange) copiesWereNeedless(result *transfer) bool {
+func (x *exchange) hedgesWereNeedless(result *httpCall) bool {
 	if !result.decides() {
 		return false
 	}
 	return result == x.original || x.sender.Node.isSlow(x.sender.Kind)
 }
 
-func (x *exchange) start(ctx context.Context) *transfer {
+func (x *exchange) start(ctx context.Context) *httpCall {
 	now := time.Now()
-	t := &transfer{sender: x.sender, activity: &x.activity, isCopy: x.copies > 0, sent: now, progress: progress{at: now}}
+	t := &httpCall{sender: x.sender, activity: &x.activity, isHedge: x.hedges > 0, sent: now, progress: progress{at: now}}
 	ctx, t.cancel = context.WithCancel(ctx)
 	x.latest = t
 	x.running++

@@ -17,7 +17,7 @@ import (
 type connectionKey struct{}
 
 // With HTTP/2, a copy would otherwise share the dead connection of its original.
-func TestCopyUsesAnotherConnection(t *testing.T) {
+func TestHedgeUsesAnotherConnection(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		var once sync.Once
 		var dead any

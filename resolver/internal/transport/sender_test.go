@@ -90,7 +90,7 @@ func TestFirstGoodResponseWins(t *testing.T) {
 	}
 }
 
-func TestOnlyNeedlessCopiesUseBudget(t *testing.T) {
+func TestOnlyNeedlessHedgesUseBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := NewCountry(time.Now).Node("a")
 		lostOnce := func() string { return send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}) }
@@ -104,8 +104,8 @@ func TestOnlyNeedlessCopiesUseBudget(t *testing.T) {
 		for range 110 {
 			send(node, slow)
 		}
-		if copies, most := slow.sent.Load()-110, int64(hedgeBurst+110/responsesPerHedge); copies > most {
-			t.Errorf("a slow node has got %d copies, want at most %d", copies, most)
+		if hedges, most := slow.sent.Load()-110, int64(hedgeBurst+110/responsesPerHedge); hedges > most {
+			t.Errorf("a slow node has got %d copies, want at most %d", hedges, most)
 		}
 
 		time.Sleep(refillAfter)
@@ -133,8 +133,8 @@ func exhaust(b *budget) {
 	c.settle(true)
 }
 
-// timeToCopy loses a request, and returns when its copy was sent.
-func timeToCopy(node *Node) time.Duration {
+// timeToHedge loses a request, and returns when its copy was sent.
+func timeToHedge(node *Node) time.Duration {
 	began := time.Now()
 	send(node, &script{replies: []reply{lost, {0, http.StatusOK}}})
 	return time.Since(began)
@@ -147,7 +147,7 @@ func TestStallTimeFollowsUsualResponseTime(t *testing.T) {
 		5 * time.Second:         longestStall,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			if got := timeToCopy(usually(latency)); got != want {
+			if got := timeToHedge(usually(latency)); got != want {
 				t.Errorf("with responses after %s: got a copy after %s, want %s", latency, got, want)
 			}
 		})
@@ -158,7 +158,7 @@ func TestOvertakenRequestNeedsNoTokenUnlessNodeIsSlow(t *testing.T) {
 	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
 		synctest.Test(t, func(t *testing.T) {
 			node := usually(latency)
-			exhaust(&node.country.copies)
+			exhaust(&node.country.hedges)
 
 			time.AfterFunc(checkEvery, func() { send(node, &script{replies: []reply{{latency, http.StatusOK}}}) })
 			if got := send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}); got != want {
@@ -168,7 +168,7 @@ func TestOvertakenRequestNeedsNoTokenUnlessNodeIsSlow(t *testing.T) {
 	}
 }
 
-func TestWinningCopyAtSlowNodeUsesBudget(t *testing.T) {
+func TestWinningHedgeAtSlowNodeUsesBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const requests = 40
 		node := usually(2 * time.Second)
@@ -178,8 +178,8 @@ func TestWinningCopyAtSlowNodeUsesBudget(t *testing.T) {
 			send(node, &script{replies: []reply{{8 * time.Second, http.StatusOK}, {2 * time.Second, http.StatusOK}}})
 		}
 		after, _ := node.country.Hedges()
-		if copies, most := after-before, uint64(hedgeBurst+requests/responsesPerHedge); copies < hedgeBurst || copies > most {
-			t.Errorf("got %d copies, want %d to %d", copies, hedgeBurst, most)
+		if hedges, most := after-before, uint64(hedgeBurst+requests/responsesPerHedge); hedges < hedgeBurst || hedges > most {
+			t.Errorf("got %d copies, want %d to %d", hedges, hedgeBurst, most)
 		}
 	})
 }

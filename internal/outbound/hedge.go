@@ -11,24 +11,24 @@ import (
 // This file gives the copies of a stalled request other connections. They use a spare pool, so the host's own connections stay
 // untouched while they work. The spare pool replaces them only if it gets a response and they get none.
 
-type copiesKey struct{}
+type hedgesKey struct{}
 
-// copies has the earlier round trips of one request.
-type copies struct {
+// hedges has the earlier round trips of one request.
+type hedges struct {
 	mu    sync.Mutex
 	trips []*trip
 }
 
-// WithCopies returns the context for a request that may be sent several times at once. Under Failover, each copy avoids the connection
+// WithHedging returns the context for a request that may be sent several times at once. Under Failover, each copy avoids the connection
 // and the address of the original.
-func WithCopies(ctx context.Context) context.Context {
-	return context.WithValue(ctx, copiesKey{}, new(copies))
+func WithHedging(ctx context.Context) context.Context {
+	return context.WithValue(ctx, hedgesKey{}, new(hedges))
 }
 
 // begin chooses the pool of a request. original is nil unless the request is a copy.
 func (f *failover) begin(r *http.Request) (t, original *trip) {
 	host := r.URL.Host
-	c, ok := r.Context().Value(copiesKey{}).(*copies)
+	c, ok := r.Context().Value(hedgesKey{}).(*hedges)
 	if !ok {
 		return f.newTrip(host, f.current(host)), nil
 	}
@@ -40,14 +40,14 @@ func (f *failover) begin(r *http.Request) (t, original *trip) {
 		t = f.newTrip(host, f.current(host))
 	} else {
 		original = earlier[0]
-		t = f.newTrip(host, f.poolForCopy(host, earlier))
+		t = f.newTrip(host, f.poolForHedge(host, earlier))
 	}
 	c.trips = append(c.trips, t)
 	return t, original
 }
 
-// poolForCopy returns the host's pool if the request has not tried it, and otherwise a spare one that may work.
-func (f *failover) poolForCopy(host string, earlier []*trip) *pool {
+// poolForHedge returns the host's pool if the request has not tried it, and otherwise a spare one that may work.
+func (f *failover) poolForHedge(host string, earlier []*trip) *pool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 

@@ -20,10 +20,10 @@ import (
 // carry over to the new log, so such a loss is detected too. For a record, marks.go then decides when it is repaired.
 // Package rollback has the rules.
 
-func (s countryStore) count(k merkle.Key) (rollback.Count, error) {
+func (s countryStore) count(k merkle.Key) (rollback.HighWater, error) {
 	k = SubjectKey(s.country, k)
 	raw, err := s.Get(Counts, k)
-	c, ok := rollback.ParseCount(raw)
+	c, ok := rollback.ParseHighWater(raw)
 	if err == nil && !ok {
 		err = errDamaged
 	}
@@ -57,7 +57,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	asked := merkle.RecordKey(string(id))
 	kinds, iats := subjectKinds(l.country, id, a)
 
-	raised := map[merkle.Key]rollback.Count{}
+	raised := map[merkle.Key]rollback.HighWater{}
 	for subject := range a.Subjects() {
 		k := subject.Key
 		known, err := l.count(k)
@@ -65,8 +65,8 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 			return err
 		}
 
-		proved := rollback.Count{Opening: subject.Opening, Epoch: a.Epoch, Iat: iats[k]}
-		passes, err := l.carry(subject, rollback.Facts{Kind: kinds[k], Known: known, Proved: proved})
+		proved := rollback.HighWater{Opening: subject.Opening, Epoch: a.Epoch, Iat: iats[k]}
+		passes, err := l.checkRestore(subject, rollback.Facts{Kind: kinds[k], Known: known, Proved: proved})
 		if err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 		}
 	}
 
-	maps.Copy(l.due, raised)
+	maps.Copy(l.pending, raised)
 	return nil
 }
 
@@ -122,9 +122,9 @@ type loss struct {
 	undecided bool // only the record's history can tell whether anything is lost
 }
 
-// carry reports whether a subject's proved count may be merged with the stored count. If a restore has lost a change,
+// checkRestore reports whether a subject's proved count may be merged with the stored count. If a restore has lost a change,
 // it adds the subject to l.lost.
-func (l *lookup) carry(subject *proof.Subject, facts rollback.Facts) (passes bool, _ error) {
+func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (passes bool, _ error) {
 	if facts.Kind == rollback.Record && facts.Restored() {
 		facts.Extends = subject.Extends(facts.Known.Opening)
 		facts.LacksHistory = repair.LacksHistory(subject)
@@ -148,10 +148,10 @@ func (l *lookup) carry(subject *proof.Subject, facts rollback.Facts) (passes boo
 }
 
 // raise stores a count. If the stored count is newer, raise leaves it unchanged and returns the error from merge.
-func (s countryStore) raise(k merkle.Key, proved rollback.Count) (refusal error) {
+func (s countryStore) raise(k merkle.Key, proved rollback.HighWater) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
-		known, ok := rollback.ParseCount(old)
+		known, ok := rollback.ParseHighWater(old)
 		if !ok {
 			refusal = cacheError(Counts, key, errDamaged)
 			return old
@@ -163,7 +163,7 @@ func (s countryStore) raise(k merkle.Key, proved rollback.Count) (refusal error)
 }
 
 // merge calls Count.Merge, and converts its errors to this package's errors.
-func merge(known, proved rollback.Count) (rollback.Count, error) {
+func merge(known, proved rollback.HighWater) (rollback.HighWater, error) {
 	next, err := known.Merge(proved)
 	switch {
 	case errors.Is(err, rollback.ErrBehind):

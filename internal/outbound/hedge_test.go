@@ -22,7 +22,7 @@ func reachedBy(ctx context.Context, transport http.RoundTripper) (_ *http.Respon
 	return response, tripOf(response.Request.Context()).address()
 }
 
-func TestCopyReplacesOnlySilentConnections(t *testing.T) {
+func TestHedgeReplacesOnlySilentConnections(t *testing.T) {
 	for _, othersSucceed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, true)
@@ -30,7 +30,7 @@ func TestCopyReplacesOnlySilentConnections(t *testing.T) {
 			defer CloseIdle(transport)
 			_, first := reachedBy(t.Context(), transport)
 
-			ctx, cancel := context.WithCancel(WithCopies(t.Context()))
+			ctx, cancel := context.WithCancel(WithHedging(t.Context()))
 			all[0].hangs.Store(true)
 			go reachedBy(ctx, transport)
 			time.Sleep(time.Second)

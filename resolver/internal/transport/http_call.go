@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// transfer sends a request once, reads the whole response, and records its progress.
-type transfer struct {
+// httpCall sends a request once, reads the whole response, and records its progress.
+type httpCall struct {
 	sender   Sender
 	activity *silence.Activity // shared by all transfers of the exchange
-	isCopy   bool
+	isHedge  bool
 	sent     time.Time
 	cancel   context.CancelFunc
 
@@ -40,29 +40,29 @@ type progress struct {
 	failed bool
 }
 
-func (t *transfer) status() progress {
+func (t *httpCall) status() progress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.progress
 }
 
-func (t *transfer) advance(bytes int) {
+func (t *httpCall) advance(bytes int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.progress.at = time.Now()
 	t.progress.bytes += bytes
 }
 
-func (t *transfer) fail() {
+func (t *httpCall) fail() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.progress.failed = true
 }
 
 // decides reports whether a finished transfer has a final response, so that the other transfers can be cancelled.
-func (t *transfer) decides() bool { return !t.status().failed }
+func (t *httpCall) decides() bool { return !t.status().failed }
 
-func (t *transfer) run(ctx context.Context, r *http.Request) {
+func (t *httpCall) run(ctx context.Context, r *http.Request) {
 	defer func() { t.panicked = recover() }() // Sender.RoundTrip re-panics on the caller's goroutine
 
 	t.response, t.err = t.roundTrip(ctx, r)
@@ -71,9 +71,9 @@ func (t *transfer) run(ctx context.Context, r *http.Request) {
 	}
 }
 
-func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Response, err error) {
+func (t *httpCall) roundTrip(ctx context.Context, r *http.Request) (_ *http.Response, err error) {
 	r = r.WithContext(httptrace.WithClientTrace(ctx, t.trace()))
-	if t.isCopy && r.Body != nil {
+	if t.isHedge && r.Body != nil {
 		if r.Body, err = r.GetBody(); err != nil {
 			return nil, err
 		}
@@ -121,10 +121,10 @@ func isFinalRefusal(response *http.Response) bool {
 
 // trace counts the steps of connection setup as progress of this request, but not of the node. A copy's DNS lookup and
 // TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process that hangs.
-func (t *transfer) trace() *httptrace.ClientTrace {
+func (t *httpCall) trace() *httptrace.ClientTrace {
 	connecting := func() {
 		t.advance(0)
-		if !t.isCopy {
+		if !t.isHedge {
 			t.activity.Note()
 		}
 	}
@@ -144,7 +144,7 @@ func (t *transfer) trace() *httptrace.ClientTrace {
 // watchedBody reports each arrival of bytes.
 type watchedBody struct {
 	body     io.Reader
-	transfer *transfer
+	call     *httpCall
 	fromNode bool
 }
 
@@ -157,8 +157,8 @@ func (b watchedBody) Read(p []byte) (int, error) {
 }
 
 func (b watchedBody) note(bytes int) {
-	b.transfer.advance(bytes)
-	if s := b.transfer.sender; b.fromNode {
+	b.call.advance(bytes)
+	if s := b.call.sender; b.fromNode {
 		s.Node.received(s.Kind)
 	}
 }
