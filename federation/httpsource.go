@@ -36,7 +36,7 @@ func (w httpSource) String() string { return outbound.Shown(w.url) }
 // Errors for the responses that some hosts send instead of 404 when a file is missing.
 var (
 	errForbidden = fmt.Errorf("%w: the host lacks the file, or does not let everybody read it", cause.Status(http.StatusForbidden))
-	errPage      = cause.WebPage.Mark(errors.New("the host or a proxy has answered with a page of its own instead of the file"))
+	errPage      = cause.WebPage.Attach(errors.New("the host or a proxy has answered with a page of its own instead of the file"))
 )
 
 // isAbsent reports whether err suggests that a file does not exist. A client finds the newest root file of the zone by
@@ -86,10 +86,10 @@ func checkResponse(res *http.Response, body *bufio.Reader) error {
 		return errForbidden
 	case res.StatusCode/100 == 3 && to != "":
 		to, _, _ = strings.Cut(outbound.Shown(to), "?") // a query may hold a token
-		return cause.Redirect.Mark(fmt.Errorf("the server answered with status %d, a redirect to %.200q: "+
+		return cause.Redirect.Attach(fmt.Errorf("the server answered with status %d, a redirect to %.200q: "+
 			"redirects are not followed, so use the final address directly", res.StatusCode, to))
 	case res.StatusCode != http.StatusOK:
-		return cause.Status(res.StatusCode).Mark(fmt.Errorf("status %d", res.StatusCode))
+		return cause.Status(res.StatusCode).Attach(fmt.Errorf("status %d", res.StatusCode))
 	}
 
 	start, err := body.Peek(64)

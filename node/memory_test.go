@@ -59,7 +59,7 @@ func TestLargestRequestFitsTheSmallestBudget(t *testing.T) {
 	total := limitedTo(16).memoryBudgets().requests
 	budget := &limit.Budget{Total: total, Share: total, Short: step, Refuse: func(kind registry.Kind) error { return kind }}
 
-	body := limit.Hold{Of: budget}
+	body := limit.Reservation{Of: budget}
 	for size := step; size <= 2*wire.MaxAttached+step; size += step {
 		if err := body.Resize(size); err != nil {
 			t.Fatalf("a client cannot hold %d bytes of %d: %v", size, total, err)

@@ -240,7 +240,7 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
 		says := fmt.Sprintf("%.200s", reply)
 		why := cause.Status(response.StatusCode).Or(cause.InText(says))
-		return nil, why.Mark(fmt.Errorf("status %d: %s", response.StatusCode, says))
+		return nil, why.Attach(fmt.Errorf("status %d: %s", response.StatusCode, says))
 	}
 	return reply, nil
 }

@@ -62,7 +62,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 
 // lostError returns the error for a record that lost a change in a restore. It returns nil if nothing needs to be
 // signed again.
-func lostError(id registry.ID, needs repair.Needs) error {
+func lostError(id registry.ID, needs repair.Outstanding) error {
 	if needs.None() {
 		return nil
 	}
@@ -74,7 +74,7 @@ func lostError(id registry.ID, needs repair.Needs) error {
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
 // needs returns what must be signed again for a record whose registry was restored after the count known was stored.
-func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.Needs, _ error) {
+func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.Outstanding, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
 		return all, err

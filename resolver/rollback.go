@@ -116,8 +116,8 @@ func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (ma
 
 // loss describes a subject that a restore has rolled back.
 type loss struct {
-	count uint64       // the count before the restore
-	needs repair.Needs // for a record: what must be signed again
+	count uint64             // the count before the restore
+	needs repair.Outstanding // for a record: what must be signed again
 
 	undecided bool // only the record's history can tell whether anything is lost
 }

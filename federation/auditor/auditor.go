@@ -68,9 +68,9 @@ type Auditor struct {
 	closing   chan struct{} // closed by Close
 	closeOnce sync.Once
 
-	lock      chan struct{}       // a lock, held while a job runs; guards the fields below
-	replicas  map[string]*replica // by origin
-	preferred int                 // index of the node to ask first, modulo the number of nodes
+	lock      chan struct{}      // a lock, held while a job runs; guards the fields below
+	mirrors   map[string]*mirror // by origin
+	preferred int                // index of the node to ask first, modulo the number of nodes
 }
 
 // status is what an Auditor and its replicas tell each other. It needs no lock.
@@ -128,7 +128,7 @@ func New(c Config) *Auditor {
 		c.Budget = new(auditstore.Budget)
 	}
 
-	a := &Auditor{config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), replicas: map[string]*replica{}}
+	a := &Auditor{config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), mirrors: map[string]*mirror{}}
 	a.SetRegistry(c.Trust, c.Nodes)
 	a.status.progress.Store(new(Progress))
 	return a
@@ -145,8 +145,8 @@ func (a *Auditor) Close() (err error) {
 	a.lock <- struct{}{}
 	defer func() { <-a.lock }()
 
-	for origin := range a.replicas {
-		err = errors.Join(err, a.closeReplica(origin))
+	for origin := range a.mirrors {
+		err = errors.Join(err, a.closeMirror(origin))
 	}
 	return err
 }
@@ -223,7 +223,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 
 	return a.exclusively(ctx, func(long context.Context) error {
 		a.closeEndedLogs()
-		l, err := a.replica(c.Origin)
+		l, err := a.mirror(c.Origin)
 		if err != nil {
 			return err
 		}
@@ -251,7 +251,7 @@ func errEnded(origin string) error {
 }
 
 // checkSeal checks that c ends in a seal whose time is close to receivedAt, when the auditor received c.
-func (a *Auditor) checkSeal(l *replica, c proof.Checkpoint, receivedAt time.Time) error {
+func (a *Auditor) checkSeal(l *mirror, c proof.Checkpoint, receivedAt time.Time) error {
 	sealed, err := l.finalSeal(c)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 // checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. An auditor also runs
 // a witness in the same directory, and that witness may have written the file.
-func (l *replica) checkEvidence() error {
+func (l *mirror) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := l.dir.Evidence(claim); kept && l.failed == nil {
 			l.failed = &Finding{Detail: "the log " + l.target.Origin + " was found to lie", Evidence: path, Final: true}
@@ -18,7 +18,7 @@ func (l *replica) checkEvidence() error {
 }
 
 // keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
-func (l *replica) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
+func (l *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	e := misbehaviour.Evidence
 	leafCount := int64(0)
 	if e.Claim == audit.Rule { // to confirm a broken rule, a third party must replay the leaves

@@ -55,13 +55,13 @@ func errBusy(p Progress) error {
 // withState loads the state of l, and runs work. If work suspects a broken rule or meets a damaged state, the state is rebuilt,
 // and work runs again. It also does after a repair of the newest leaves. withState stores the evidence of a lie, and returns it
 // as a Finding.
-func (a *Auditor) withState(long context.Context, l *replica, work func() error) error {
+func (a *Auditor) withState(long context.Context, l *mirror, work func() error) error {
 	rebuilt := false
 	repaired := false
 	for {
 		err := l.load(long)
 		if errors.Is(err, registry.Invalid) {
-			_ = a.closeReplica(l.target.Origin) // the next audit reads the files again, which the operator may have fixed
+			_ = a.closeMirror(l.target.Origin) // the next audit reads the files again, which the operator may have fixed
 			return err
 		}
 		if err == nil {
@@ -91,27 +91,27 @@ func (a *Auditor) withState(long context.Context, l *replica, work func() error)
 	}
 }
 
-// replica returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
+// mirror returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
 // misbehaved.
-func (a *Auditor) replica(origin string) (*replica, error) {
-	l := a.replicas[origin]
+func (a *Auditor) mirror(origin string) (*mirror, error) {
+	l := a.mirrors[origin]
 	if l == nil {
 		var err error
-		if l, err = a.openReplica(origin); err != nil {
+		if l, err = a.openMirror(origin); err != nil {
 			return nil, err
 		}
-		a.replicas[origin] = l
+		a.mirrors[origin] = l
 	}
 	return l, l.checkEvidence()
 }
 
-// closeReplica releases the memory and the files of a log, if it is open.
-func (a *Auditor) closeReplica(origin string) error {
-	l := a.replicas[origin]
+// closeMirror releases the memory and the files of a log, if it is open.
+func (a *Auditor) closeMirror(origin string) error {
+	l := a.mirrors[origin]
 	if l == nil {
 		return nil
 	}
-	delete(a.replicas, origin)
+	delete(a.mirrors, origin)
 
 	stateErr := l.state.Close()
 	fileErr := l.file.Close()
@@ -120,15 +120,15 @@ func (a *Auditor) closeReplica(origin string) error {
 
 // closeEndedLogs closes the logs that Audit refuses because a newer one is published.
 func (a *Auditor) closeEndedLogs() {
-	for origin, l := range a.replicas {
+	for origin, l := range a.mirrors {
 		if l.hasEnded() {
-			_ = a.closeReplica(origin) // its state is only a cache
+			_ = a.closeMirror(origin) // its state is only a cache
 		}
 	}
 }
 
 // hasEnded reports whether the registry has published a newer log, and nothing about this one is left to confirm.
-func (l *replica) hasEnded() bool {
+func (l *mirror) hasEnded() bool {
 	_, epoch := proof.SplitOrigin(l.target.Origin)
 	return epoch < l.status.epoch.Load() && l.suspicion == nil
 }

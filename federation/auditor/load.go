@@ -23,13 +23,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// openReplica reads the small files of a log. It does not open the state yet.
-func (a *Auditor) openReplica(origin string) (*replica, error) {
+// openMirror reads the small files of a log. It does not open the state yet.
+func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	dir, err := witness.MakeDir(a.config.Data, origin)
 	if err != nil {
 		return nil, err
 	}
-	l := &replica{fs: a.fs, dir: dir, logger: a.config.Log, status: &a.status, target: proof.Checkpoint{Origin: origin}}
+	l := &mirror{fs: a.fs, dir: dir, logger: a.config.Log, status: &a.status, target: proof.Checkpoint{Origin: origin}}
 	if err := l.checkEvidence(); err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (a *Auditor) openReplica(origin string) (*replica, error) {
 
 // openStored reads a stored checkpoint of the log. It verifies the signature again if the trust file still has its key. A rotation
 // takes a key out of the trust file, and a restore takes out the whole log, even while a suspicion about it is open.
-func (l *replica) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
+func (l *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
 	if !lacksKeyOf(trust, signed) {
 		return trust.Open(signed)
 	}
@@ -93,7 +93,7 @@ func lacksKeyOf(trust *proof.Trust, signed string) bool {
 }
 
 // readAudited sets audited and target from auditedFile, if there is one.
-func (l *replica) readAudited(trust *proof.Trust) error {
+func (l *mirror) readAudited(trust *proof.Trust) error {
 	l.audited.Root = merkle.Log{}.Root()
 	text, err := os.ReadFile(l.dir.File(auditedFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -122,7 +122,7 @@ func (l *replica) readAudited(trust *proof.Trust) error {
 }
 
 // errOwnFiles returns the error for damage that a rebuild cannot fix. Its kind is Invalid.
-func (l *replica) errOwnFiles(why error) error {
+func (l *mirror) errOwnFiles(why error) error {
 	remedy := "delete " + l.dir.File(auditedFile)
 	if _, err := os.Stat(l.dir.File(suspicionFile)); err == nil {
 		remedy += ", and move " + l.dir.File(suspicionFile) + " away"
@@ -132,14 +132,14 @@ func (l *replica) errOwnFiles(why error) error {
 }
 
 // markDamaged makes the next load rebuild the state.
-func (l *replica) markDamaged(why error) {
+func (l *mirror) markDamaged(why error) {
 	l.logger.Warn("rebuilding the auditor's state from its log entries", "origin", l.target.Origin, "cause", why)
 	l.stale = true
 	l.loaded = false
 }
 
 // load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an *audit.MisbehaviourError.
-func (l *replica) load(ctx context.Context) error {
+func (l *mirror) load(ctx context.Context) error {
 	if l.loaded {
 		return nil
 	}
@@ -171,7 +171,7 @@ func (l *replica) load(ctx context.Context) error {
 }
 
 // loadState opens the state, and replays the audited leaves that it lacks.
-func (l *replica) loadState(ctx context.Context) error {
+func (l *mirror) loadState(ctx context.Context) error {
 	if err := l.openState(); err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func (l *replica) loadState(ctx context.Context) error {
 }
 
 // openState opens the state, and empties it if it must not be used.
-func (l *replica) openState() error {
+func (l *mirror) openState() error {
 	if !l.stale {
 		if err := l.state.Open(); err != nil {
 			return err
@@ -214,7 +214,7 @@ func (l *replica) openState() error {
 }
 
 // replayTail replays the leaves from the state's head to the last audited one, and hashes them against the audited root.
-func (l *replica) replayTail(ctx context.Context) (err error) {
+func (l *mirror) replayTail(ctx context.Context) (err error) {
 	head := l.state.Head()
 	l.rules = audit.NewChecker(l.target.Origin, head.Position)
 	if l.log, err = l.openLog(head.Size); err != nil {
@@ -247,7 +247,7 @@ func (l *replica) replayTail(ctx context.Context) (err error) {
 }
 
 // openLog returns the right edge of the Merkle tree of the first leaves. The state must cover them. The caller checks the root.
-func (l *replica) openLog(size int64) (merkle.Log, error) {
+func (l *mirror) openLog(size int64) (merkle.Log, error) {
 	fullTiles := size / tileWidth
 	log, err := merkle.OpenLog(fullTiles*tileWidth, l.state)
 	if err != nil {

@@ -61,7 +61,7 @@ func readStoredLog(dir witness.Dir) (storedLog, error) {
 
 	audited, signed, err := parseAudited(string(text))
 	if err != nil {
-		return l, cause.FileDamaged.Mark(fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err))
+		return l, cause.FileDamaged.Attach(fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err))
 	}
 	l.size = audited.Size
 	l.origin = originOf(signed)

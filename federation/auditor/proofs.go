@@ -18,7 +18,7 @@ const tileWidth = 256
 
 // Tile implements merkle.Tiles from the local copy. So the auditor can prove a fork even if the registry has dropped the
 // branch that was audited.
-func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
+func (l *mirror) Tile(t merkle.Tile) (hashes []byte, err error) {
 	if t.Level > 0 {
 		return l.state.Tile(t)
 	}
@@ -35,7 +35,7 @@ func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
 }
 
 // compareLocally checks that the local copy, which must have reached its target, begins with the checkpoint c.
-func (l *replica) compareLocally(c proof.Checkpoint) error {
+func (l *mirror) compareLocally(c proof.Checkpoint) error {
 	err := audit.Compare(c, l.target, func(proof.Checkpoint) merkle.Tiles { return l })
 	if _, lied := errors.AsType[*audit.MisbehaviourError](err); !lied && errors.Is(err, registry.Unverifiable) {
 		return l.errDamagedLeaves(c.Size)
@@ -45,14 +45,14 @@ func (l *replica) compareLocally(c proof.Checkpoint) error {
 
 // errDamagedLeaves is the error for a proof that the stored leaves no longer give. It does not end the audit, since the state
 // is intact, and RecheckLeaves repairs the leaves.
-func (l *replica) errDamagedLeaves(near int64) error {
+func (l *mirror) errDamagedLeaves(near int64) error {
 	return cause.Errorf("the auditor's file %s %s near log entry %d: check the disk", l.dir.File(leavesFile), cause.PhraseDamaged, near)
 }
 
 // finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends
 // each checkpoint. It records the time, the root hash of the registry's data, and the epoch, which rises whenever the
 // registry is restored from a backup.
-func (l *replica) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
+func (l *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	log, err := merkle.OpenLog(c.Size, l)
 	if err != nil {
 		return s, err

@@ -27,7 +27,7 @@ var errOtherLeaves = errors.New("they differ from the audited ones")
 // those of the registry. Call it about once a second, after a successful audit. A pass continues after a restart.
 func (a *Auditor) RecheckLeaves(ctx context.Context) error {
 	return a.exclusively(ctx, func(long context.Context) error {
-		l := a.replicas[a.Progress().Origin]
+		l := a.mirrors[a.Progress().Origin]
 		if l == nil || !l.loaded {
 			return nil
 		}
@@ -37,7 +37,7 @@ func (a *Auditor) RecheckLeaves(ctx context.Context) error {
 	})
 }
 
-func (s source) recheck(ctx context.Context, l *replica, now time.Time) error {
+func (s source) recheck(ctx context.Context, l *mirror, now time.Time) error {
 	pass, err := l.state.Recheck()
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (s source) recheck(ctx context.Context, l *replica, now time.Time) error {
 }
 
 // recheckTile compares one full tile of leaves with its hash in the state, and repairs it if they differ.
-func (s source) recheckTile(ctx context.Context, l *replica, index int64) error {
+func (s source) recheckTile(ctx context.Context, l *mirror, index int64) error {
 	want, err := l.tileHash(index)
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (s source) recheckTile(ctx context.Context, l *replica, index int64) error 
 }
 
 // replaceLeaves durably overwrites damaged leaves from an index on.
-func (l *replica) replaceLeaves(first int64, leaves []merkle.Leaf) error {
+func (l *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
 	writeErr := writeLeaves(l.file, first, leaves)
 	syncErr := l.file.Sync()
 	if err := errors.Join(writeErr, syncErr); err != nil {
@@ -102,7 +102,7 @@ func (l *replica) replaceLeaves(first int64, leaves []merkle.Leaf) error {
 }
 
 // tileHash returns the state's hash of a full tile of leaves.
-func (l *replica) tileHash(index int64) (merkle.Hash, error) {
+func (l *mirror) tileHash(index int64) (merkle.Hash, error) {
 	upper, err := l.state.Tile(merkle.Tile{Level: 1, Index: index / tileWidth, Width: int(index%tileWidth) + 1})
 	if err != nil {
 		return merkle.Hash{}, err
@@ -111,7 +111,7 @@ func (l *replica) tileHash(index int64) (merkle.Hash, error) {
 }
 
 // fetchTile fetches a full tile of leaves that must have the hash want.
-func (s source) fetchTile(ctx context.Context, l *replica, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
+func (s source) fetchTile(ctx context.Context, l *mirror, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
 	leaves, err := s.node.Leaves(ctx, l.target, index)
 	if err == nil && hashOfTile(leaves) != want {
 		err = errOtherLeaves

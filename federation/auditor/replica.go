@@ -22,9 +22,9 @@ import (
 // stepLeaves is how many leaves are replayed and committed at a time. Their buckets take about 10 MB of memory.
 const stepLeaves = 4096
 
-// replica is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,
+// mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,
 // replayed against the registry's rules. It grows toward a target, the largest signed checkpoint (size and root hash) seen.
-type replica struct {
+type mirror struct {
 	fs     vfs.FS
 	dir    witness.Dir
 	logger *slog.Logger
@@ -68,7 +68,7 @@ type step struct {
 // extend stores and validates the next leaves. p is the size and root that the log must have with these leaves; the caller
 // has proved that the target begins with p. policies are the registry's policy entries, which set parameters of the rules.
 // If the leaves seem to break a rule, the error is errSuspected.
-func (l *replica) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
+func (l *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, _ := l.log.Append(leaves...)
 	if log.Root() != p.Root {
 		return errNotServed(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
@@ -96,7 +96,7 @@ func (l *replica) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Pref
 
 // validate checks the next stored leaves against all rules, and records them as audited. They are part of p, a prefix of the
 // target. A first violation becomes a suspicion, and the same under a suspicion becomes an *audit.MisbehaviourError.
-func (l *replica) validate(leaves []merkle.Leaf, p proof.Prefix) error {
+func (l *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	s, err := l.replay(leaves, true)
 	if err == nil && s.log.Size() == l.target.Size {
 		if endErr := s.rules.End(); endErr != nil {
@@ -126,7 +126,7 @@ func (l *replica) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 }
 
 // replay applies leaves to a copy of the state. Without checkRoots it skips the roots in their seals, which take most of the time.
-func (l *replica) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
+func (l *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
 	var subjects []merkle.Key
 	for _, leaf := range leaves {
 		if leaf.Type() != merkle.TypeSeal {
@@ -165,7 +165,7 @@ func (l *replica) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err err
 }
 
 // setAudited durably records that the leaves of log are valid.
-func (l *replica) setAudited(log merkle.Log) error {
+func (l *mirror) setAudited(log merkle.Log) error {
 	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), l.target.Note)
 	if err := vfsutil.ReplaceOn(l.fs, l.dir.File(auditedFile), text); err != nil {
 		return err
@@ -175,7 +175,7 @@ func (l *replica) setAudited(log merkle.Log) error {
 }
 
 // commit stores a step in the state.
-func (l *replica) commit(s step) error {
+func (l *mirror) commit(s step) error {
 	head := auditstore.Head{Position: s.rules.Position(), LogRoot: s.log.Root()}
 	if l.suspicion != nil {
 		head.Purpose = l.suspicion.id()
@@ -190,13 +190,13 @@ func (l *replica) commit(s step) error {
 	return nil
 }
 
-func (l *replica) setActivity(a Activity) {
+func (l *mirror) setActivity(a Activity) {
 	l.activity = a
 	l.publishProgress()
 }
 
 // publishProgress updates the result of Auditor.Progress.
-func (l *replica) publishProgress() {
+func (l *mirror) publishProgress() {
 	head := l.state.Head()
 	l.status.progress.Store(&Progress{
 		Origin:    l.target.Origin,

@@ -29,14 +29,14 @@ var errFormerUnreadable = errors.New("cannot read the former log")
 const formerTimeout = 10 * time.Minute
 
 // rewindFormer gives l, which has no audited leaves yet, the prefix that it shares with the former log.
-func (a *Auditor) rewindFormer(ctx context.Context, s source, l *replica) error {
+func (a *Auditor) rewindFormer(ctx context.Context, s source, l *mirror) error {
 	if l.former.size < tileWidth || l.rewindFailed {
 		return nil
 	}
 	l.setActivity(Replaying)
 	l.loaded = false
 
-	_ = a.closeReplica(l.former.origin) // releases its memory; after an error, opening it again fails
+	_ = a.closeMirror(l.former.origin) // releases its memory; after an error, opening it again fails
 	err := a.copyFormerState(l)
 	if err == nil {
 		err = s.rewind(ctx, l)
@@ -57,7 +57,7 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, l *replica) error 
 }
 
 // adviseOnFormer adds the way out to the error of a rewind, once the former log has been unreadable for formerTimeout.
-func (l *replica) adviseOnFormer(err error, now time.Time) error {
+func (l *mirror) adviseOnFormer(err error, now time.Time) error {
 	if !errors.Is(err, errFormerUnreadable) {
 		l.formerUnreadableSince = time.Time{}
 		return err
@@ -94,7 +94,7 @@ func isOfSystem(err error) bool {
 }
 
 // copyFormerState replaces the empty state of l by a copy of the former log's.
-func (a *Auditor) copyFormerState(l *replica) error {
+func (a *Auditor) copyFormerState(l *mirror) error {
 	dir := l.former.dir.File(stateDir)
 	if _, err := os.Stat(dir); err != nil {
 		return errFormerFile(err)
@@ -118,7 +118,7 @@ func (a *Auditor) copyFormerState(l *replica) error {
 }
 
 // rewind turns the copy of the former state into that of the shared prefix, and records the prefix as audited.
-func (s source) rewind(ctx context.Context, l *replica) error {
+func (s source) rewind(ctx context.Context, l *mirror) error {
 	formerLeaves, err := os.Open(l.former.dir.File(leavesFile))
 	if err != nil {
 		return errFormerFile(err)
@@ -152,7 +152,7 @@ func (s source) rewind(ctx context.Context, l *replica) error {
 
 // sharedPrefix finds by binary search how many full tiles of the state's log the target begins with. It leaves out the target's
 // last leaf, which has checks of its own.
-func (s source) sharedPrefix(ctx context.Context, l *replica) (shared proof.Prefix, _ error) {
+func (s source) sharedPrefix(ctx context.Context, l *mirror) (shared proof.Prefix, _ error) {
 	theirHashes := s.node.Tiles(ctx, l.target)
 	low := int64(0)
 	high := min(l.state.Head().Size, l.former.size, l.target.Size-1) / tileWidth
@@ -179,7 +179,7 @@ func (s source) sharedPrefix(ctx context.Context, l *replica) (shared proof.Pref
 }
 
 // copyLeaves copies the leaves of the shared prefix, and hashes them against its signed root. It fetches those that are damaged.
-func (s source) copyLeaves(ctx context.Context, l *replica, from *os.File, shared proof.Prefix) (log merkle.Log, _ error) {
+func (s source) copyLeaves(ctx context.Context, l *mirror, from *os.File, shared proof.Prefix) (log merkle.Log, _ error) {
 	for index := range shared.Size / tileWidth {
 		want, err := l.tileHash(index)
 		if err != nil {
@@ -217,7 +217,7 @@ func hasTileHash(pieces []merkle.Piece, want merkle.Hash) bool {
 }
 
 // publishCopied shows the copied leaves as the progress of the audit.
-func (l *replica) publishCopied(size int64) {
+func (l *mirror) publishCopied(size int64) {
 	p := *l.status.progress.Load()
 	p.Audited = size
 	l.status.progress.Store(&p)

@@ -23,7 +23,7 @@ var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need 
 
 // removeLost rewinds the state to the leaves of log. The subjects of the lost leaves are computed anew from the shared ones.
 // If they are many, that takes several passes over the leaves, each for a part of the subjects.
-func (l *replica) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
+func (l *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
 	former := l.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
 
@@ -85,7 +85,7 @@ func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.He
 }
 
 // recompute replays the first leaves for the subjects in set, and returns the position after them.
-func (l *replica) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
+func (l *mirror) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
 	country, _ := proof.SplitOrigin(l.target.Origin)
 	set[merkle.PolicyKey(string(country))] = new(subject) // the position lists its leaves
 
@@ -106,7 +106,7 @@ func (l *replica) recompute(ctx context.Context, set subjectSet, size int64) (au
 }
 
 // storeSubjects writes the subjects of set into the state, and leaves its head as it is. One without leaves is removed.
-func (l *replica) storeSubjects(set subjectSet, head auditstore.Head) error {
+func (l *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
 	keys := slices.SortedFunc(maps.Keys(set), func(a, b merkle.Key) int { return slices.Compare(a[:], b[:]) })
 	for some := range slices.Chunk(keys, stepLeaves) {
 		update, err := l.state.Begin(some)

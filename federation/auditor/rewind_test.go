@@ -52,8 +52,8 @@ func TestRewindOutlivesItsRequest(t *testing.T) {
 	})
 
 	f.expectAudit(restored, nil, "")
-	if len(f.replicas) != 1 || log.Len() > 0 {
-		t.Errorf("%d logs are open, and the auditor has logged %q: want one log, and no rebuild", len(f.replicas), log)
+	if len(f.mirrors) != 1 || log.Len() > 0 {
+		t.Errorf("%d logs are open, and the auditor has logged %q: want one log, and no rebuild", len(f.mirrors), log)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 // A zone's auditor has the logs of all countries in one directory.
 func TestLastingUnreadableFormerLogNamesTheWayOut(t *testing.T) {
 	t.Parallel()
-	l := &replica{former: storedLog{dir: "data/former"}}
+	l := &mirror{former: storedLog{dir: "data/former"}}
 	unreadable := errFormerFile(syscall.EIO)
 	began := time.Now()
 
@@ -220,7 +220,7 @@ func TestDamageInAnotherLogDoesNotHideFormerOne(t *testing.T) {
 
 	want := f.Origin
 	f.restore(f.Fork())
-	if got := f.replicas[f.Origin].former.origin; got != want {
+	if got := f.mirrors[f.Origin].former.origin; got != want {
 		t.Errorf("got the former log %q, want %q", got, want)
 	}
 }

@@ -22,7 +22,7 @@ import (
 
 // catchUp brings the local copy l up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
 // A rewind after a restore runs under long, and all else under ctx.
-func (a *Auditor) catchUp(ctx, long context.Context, l *replica, c proof.Checkpoint) error {
+func (a *Auditor) catchUp(ctx, long context.Context, l *mirror, c proof.Checkpoint) error {
 	return a.fromAnyNode(ctx, func(s source) error {
 		if err := s.adopt(ctx, l, c); err != nil {
 			return err
@@ -55,7 +55,7 @@ func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err 
 type source struct{ node *client.Client }
 
 // adopt checks that c is consistent with the largest checkpoint so far, and makes the larger one the target.
-func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error {
+func (s source) adopt(ctx context.Context, l *mirror, c proof.Checkpoint) error {
 	err := s.compare(ctx, l, c)
 	if _, lied := errors.AsType[*audit.MisbehaviourError](err); lied && l.unverified {
 		return registry.Errorf(registry.Invalid, "the log %s contradicts the checkpoint in the auditor's file %s, whose key the trust "+
@@ -75,7 +75,7 @@ func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error
 }
 
 // compare returns an *audit.MisbehaviourError if c and the target contradict each other.
-func (s source) compare(ctx context.Context, l *replica, c proof.Checkpoint) error {
+func (s source) compare(ctx context.Context, l *mirror, c proof.Checkpoint) error {
 	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
 	// tree, use it: a node that has forked may not serve it any more.
 	if max(c.Size, l.target.Size) == l.log.Size() {
@@ -90,7 +90,7 @@ func (s source) compare(ctx context.Context, l *replica, c proof.Checkpoint) err
 }
 
 // extend fetches and validates the leaves that l lacks of its target.
-func (s source) extend(ctx context.Context, l *replica) error {
+func (s source) extend(ctx context.Context, l *mirror) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -132,7 +132,7 @@ func errNotServed(err error) error {
 // policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the
 // hash of a policy, so the content must be fetched separately. policies returns nil if the replay has all versions and
 // batch adds none. It also returns nil if the request fails, and the next batch then tries again.
-func (s source) policies(ctx context.Context, l *replica, batch []merkle.Leaf) []proof.Entry {
+func (s source) policies(ctx context.Context, l *mirror, batch []merkle.Leaf) []proof.Entry {
 	_, complete := l.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
 	if complete && !slices.ContainsFunc(batch, isPolicy) {

@@ -35,7 +35,7 @@ type suspicion struct {
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
 // accuse handles a violation within p, a prefix of the target. rules is the checker that has found it.
-func (l *replica) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
+func (l *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if l.suspicion != nil {
 		return &audit.MisbehaviourError{Origin: l.target.Origin, Detail: broken.Error(), Evidence: l.suspicion.evidence}
 	}
@@ -50,7 +50,7 @@ func (l *replica) accuse(broken violation, rules audit.Checker, p proof.Prefix) 
 }
 
 // saveSuspicion writes suspicionFile. Without it, a restart would forget a checkpoint that the registry may never show again.
-func (l *replica) saveSuspicion() error {
+func (l *mirror) saveSuspicion() error {
 	if l.suspicion.saved {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (l *replica) saveSuspicion() error {
 }
 
 // readSuspicion sets the suspicion from its file, if there is one.
-func (l *replica) readSuspicion(trust *proof.Trust) error {
+func (l *mirror) readSuspicion(trust *proof.Trust) error {
 	e, err := readSuspicionFile(l.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -95,7 +95,7 @@ func readSuspicionFile(dir witness.Dir) (e audit.Evidence, _ error) {
 }
 
 // confirm validates the suspected leaves on a state that was built for this purpose. If they pass, it drops the suspicion.
-func (l *replica) confirm(ctx context.Context) error {
+func (l *mirror) confirm(ctx context.Context) error {
 	p := l.suspicion.evidence.Prefix
 	from := min(l.audited.Size, p.Size)
 	if err := l.checkLeaves(from, p); err != nil {
@@ -126,7 +126,7 @@ func (l *replica) confirm(ctx context.Context) error {
 }
 
 // checkLeaves hashes the stored leaves from an index on, up to the end of p, and compares the root.
-func (l *replica) checkLeaves(from int64, p proof.Prefix) error {
+func (l *mirror) checkLeaves(from int64, p proof.Prefix) error {
 	log, err := l.openLog(from)
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func (a *Auditor) settleSuspicions(long context.Context) error {
 	}
 
 	for _, origin := range origins {
-		l, err := a.replica(origin)
+		l, err := a.mirror(origin)
 		if err == nil {
 			err = a.withState(long, l, func() error { return nil })
 		}
@@ -165,7 +165,7 @@ func (a *Auditor) settleSuspicions(long context.Context) error {
 
 // suspectedLogs returns the origins of the registry's logs that have a suspicion, and no finding yet.
 func (a *Auditor) suspectedLogs() (origins []string, _ error) {
-	for origin, l := range a.replicas {
+	for origin, l := range a.mirrors {
 		if l.suspicion != nil && l.failed == nil {
 			origins = append(origins, origin)
 		}
@@ -180,7 +180,7 @@ func (a *Auditor) suspectedLogs() (origins []string, _ error) {
 		_, confirmed := dir.Evidence(audit.Rule)
 		_, forked := dir.Evidence(audit.Fork)
 		origin := originOf(e.Checkpoints[0])
-		if !confirmed && !forked && a.replicas[origin] == nil && a.auditsCountryOf(origin) {
+		if !confirmed && !forked && a.mirrors[origin] == nil && a.auditsCountryOf(origin) {
 			origins = append(origins, origin)
 		}
 	}

@@ -17,11 +17,11 @@ import (
 const maxTailLeaves = 4 * batchLeaves
 
 // errBadTail says that the newest leaves and the state together do not give the audited root. Either may be damaged.
-var errBadTail = cause.FileDamaged.Mark(errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
+var errBadTail = cause.FileDamaged.Attach(errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
 
 // tail returns the first index of the state's last tile, and the prefix at which the tail ends. That includes the audited leaves
 // that the state lacks, unless they are too many to read at each start.
-func (l *replica) tail() (first int64, end proof.Prefix) {
+func (l *mirror) tail() (first int64, end proof.Prefix) {
 	head := l.state.Head()
 	first = (head.Size - 1) / tileWidth * tileWidth
 	if l.audited.Size-head.Size > maxTailLeaves {
@@ -32,7 +32,7 @@ func (l *replica) tail() (first int64, end proof.Prefix) {
 
 // checkTail returns errBadTail if the tail needs a repair. An empty state has nothing to lose, and a suspicion must be settled
 // without the registry.
-func (l *replica) checkTail() error {
+func (l *mirror) checkTail() error {
 	if l.state.Head().Size == 0 || l.suspicion != nil {
 		return nil
 	}
@@ -46,7 +46,7 @@ func (l *replica) checkTail() error {
 
 // repairTail replaces the tail by the node's leaves, if those give its root. If the state is at fault instead, the error is
 // auditstore.ErrDamaged.
-func (s source) repairTail(ctx context.Context, l *replica) error {
+func (s source) repairTail(ctx context.Context, l *mirror) error {
 	first, end := l.tail()
 	before, err := l.openLog(first)
 	if err != nil {

@@ -53,7 +53,7 @@ func newDialer() *net.Dialer {
 	d.Control = func(network, address string, socket syscall.RawConn) error {
 		err := guard.Safe(network, address, socket)
 		if errors.Is(err, ssrf.ErrProhibitedIP) {
-			return cause.AddressNotPublic.Mark(err)
+			return cause.AddressNotPublic.Attach(err)
 		}
 		return err
 	}

@@ -3,7 +3,7 @@
 //
 // A cause never depends on the wording of this program's messages. It has one of three sources:
 //
-//   - The code that creates an error attaches a constant, with Cause.Mark or by formatting a Phrase into the message.
+//   - The code that creates an error attaches a constant, with Cause.Attach or by formatting a Phrase into the message.
 //   - An error of the operating system, DNS or TLS is recognised by its type (system.go).
 //   - An error from another server arrives as text, in which InText looks for the phrases (phrases.go).
 //

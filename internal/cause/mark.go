@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Mark attaches c to err, unless err has a more specific cause. The result has the text of err, and wraps it.
-func (c Cause) Mark(err error) error {
+// Attach attaches c to err, unless err has a more specific cause. The result has the text of err, and wraps it.
+func (c Cause) Attach(err error) error {
 	if c == "" || err == nil {
 		return err
 	}
@@ -15,7 +15,7 @@ func (c Cause) Mark(err error) error {
 
 // Errorf is like fmt.Errorf, and attaches the cause of its arguments: see Among.
 func Errorf(format string, args ...any) error {
-	return Among(args...).Mark(fmt.Errorf(format, args...))
+	return Among(args...).Attach(fmt.Errorf(format, args...))
 }
 
 type marked struct {

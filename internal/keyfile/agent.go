@@ -86,7 +86,7 @@ func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
 		why := cause.Of(err) // err names the socket
-		return nil, why.Mark(fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
+		return nil, why.Attach(fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
 			cmp.Or(string(why), "cannot connect")))
 	}
 	defer conn.Close()

@@ -125,7 +125,7 @@ func parsePEM(text []byte) (Key, error) {
 
 const openSSHType = "OPENSSH PRIVATE KEY"
 
-func damaged(message string) error { return cause.FileDamaged.Mark(errors.New(message)) }
+func damaged(message string) error { return cause.FileDamaged.Attach(errors.New(message)) }
 
 var errNotDER = damaged("the key is damaged or of an unsupported type: " + expectedKind)
 

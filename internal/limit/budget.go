@@ -106,16 +106,16 @@ func (b *Budget) add(from Source, n int64) {
 	}
 }
 
-// Hold is one request's part of a budget. Its size changes while the request is answered. A Hold is not safe
+// Reservation is one request's part of a budget. Its size changes while the request is answered. A Hold is not safe
 // for concurrent use.
-type Hold struct {
+type Reservation struct {
 	Of   *Budget
 	From Source
 	size int64
 }
 
 // Resize changes the hold to size. If it grows, the errors are those of Take. It can always shrink.
-func (h *Hold) Resize(size int) error {
+func (h *Reservation) Resize(size int) error {
 	more := int64(size) - h.size
 	if more <= 0 {
 		h.Of.Give(h.From, -more)
@@ -135,7 +135,7 @@ func (h *Hold) Resize(size int) error {
 }
 
 // Size returns how much is held.
-func (h *Hold) Size() int64 { return h.size }
+func (h *Reservation) Size() int64 { return h.size }
 
 // Release returns all that is held. Call it once.
-func (h *Hold) Release() { h.Of.Give(h.From, h.size) }
+func (h *Reservation) Release() { h.Of.Give(h.From, h.size) }

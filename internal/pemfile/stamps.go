@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// Stamps remembers the contents of some files, to tell when one changes. Modification times would miss a file
+// ChangeDetector remembers the contents of some files, to tell when one changes. Modification times would miss a file
 // that was copied with its time, or a symbolic link to another file of the same time. Not safe for concurrent
 // use.
-type Stamps []stamp
+type ChangeDetector []stamp
 
 type stamp struct {
 	mode    fs.FileMode
@@ -26,8 +26,8 @@ type stamp struct {
 
 // Changed reports whether the contents or the mode of one of the files have changed since the last call. The
 // first call returns true. If a file cannot be read, Changed returns an error and remembers nothing.
-func (s *Stamps) Changed(files ...string) (bool, error) {
-	now := make(Stamps, len(files))
+func (s *ChangeDetector) Changed(files ...string) (bool, error) {
+	now := make(ChangeDetector, len(files))
 	for i, path := range files {
 		var err error
 		if now[i], err = stampOf(path); err != nil {

@@ -37,7 +37,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	}
 
 	pointLinkAt(writeFile("a", "aaa"))
-	var s Stamps
+	var s ChangeDetector
 	tests := []struct {
 		name   string
 		change func()

@@ -22,7 +22,7 @@ type Watched[T any] struct {
 	current atomic.Pointer[loaded[T]]
 
 	checking sync.Mutex // guards stamps; nobody waits for it
-	stamps   Stamps
+	stamps   ChangeDetector
 }
 
 type loaded[T any] struct {

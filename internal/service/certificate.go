@@ -19,8 +19,8 @@ const CertificateEvery = 2 * time.Second
 type Certificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[keyPair]
-	seen              pemfile.Stamps // files of the last attempt, successful or not
-	refused           atomic.Bool    // the last attempt has failed
+	seen              pemfile.ChangeDetector // files of the last attempt, successful or not
+	refused           atomic.Bool            // the last attempt has failed
 }
 
 // keyPair is a loaded key pair with its parsed chain.

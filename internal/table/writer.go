@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Mark is the byte order mark. Excel reads a CSV file as UTF-8 only if it begins with this.
-const Mark = "\ufeff"
+// BOM is the byte order mark. Excel reads a CSV file as UTF-8 only if it begins with this.
+const BOM = "\ufeff"
 
 // Writer writes the rows of a table as CSV, with added columns.
 type Writer struct {

@@ -20,7 +20,7 @@ import (
 )
 
 // This file reads request bodies, with limits on their media type, size and speed. The bytes of a body are reserved in the
-// memory budget, which limits what all requests in flight may hold together. A limit.Hold is one request's reservation.
+// memory budget, which limits what all requests in flight may hold together. A limit.Reservation is one request's reservation.
 
 // expectType refuses a body with 415 if its media type is not one of expected, or if it has a content coding. Browsers let
 // any web page send text/plain and forms without a preflight request, so such a body must never cause a write.
@@ -52,10 +52,10 @@ type timedBody struct {
 	body        io.Reader
 	control     *http.ResponseController
 	maxSilence  time.Duration
-	silenceLeft time.Duration // what is left of maxSilence
-	timeout     time.Duration // for the whole body
-	timeLeft    time.Duration // what is left of timeout
-	memory      *limit.Hold   // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
+	silenceLeft time.Duration      // what is left of maxSilence
+	timeout     time.Duration      // for the whole body
+	timeLeft    time.Duration      // what is left of timeout
+	memory      *limit.Reservation // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
 }
 
 func newTimedBody(c echo.Context, config *Config) *timedBody {
@@ -101,7 +101,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 // requestBytes, the amount that every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, or that of the memory budget.
-func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Hold) ([]byte, error) {
+func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {
 	r := c.Request()
 	if r.ContentLength > int64(maxBytes) {
 		return nil, registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
@@ -124,7 +124,7 @@ func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Hold)
 	}
 
 	// While the body was on its way, router.withBody reserved only a small amount for the request. Reserve the full amount now.
-	if h, ok := c.Get(announcedKey).(*limit.Hold); ok {
+	if h, ok := c.Get(announcedKey).(*limit.Reservation); ok {
 		if err := h.Resize(requestBytes); err != nil {
 			return nil, err
 		}
@@ -152,7 +152,7 @@ func quoted(s string) string {
 }
 
 // readSigned checks the media type and the HTTP preconditions of a request that carries a signed object, and reads its body.
-func (s *sharedState) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
+func (s *sharedState) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Reservation) ([]byte, error) {
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}

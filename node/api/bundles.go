@@ -48,7 +48,7 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 		return err
 	}
 
-	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(r)}
+	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(r)}
 	defer memory.Release()
 	body, err := s.readBody(c, wire.MaxBundlesBytes, &memory)
 	if err != nil {

@@ -153,7 +153,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 // sendLong writes a body that is longer than requestBytes, the memory that every request reserves. It reserves the body's size
 // in addition. Only openapi.yaml and records with many vault endpoints are that long.
 func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
-	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	if err := memory.Resize(len(a.body)); err != nil {
 		return err

@@ -38,14 +38,14 @@ func newCompressor(coding string, to io.Writer) compressor {
 // compressed at once. The output goes to a buffer, so that the semaphore is not held while a slow client reads.
 type chunkCompressor struct {
 	sharedState *sharedState
-	memory      limit.Hold
+	memory      limit.Reservation
 	to          compressor
 	out         bytes.Buffer
 }
 
 // newChunkCompressor returns nil if the memory budget has no room for a compressor. The response is then sent uncompressed.
 func (s *sharedState) newChunkCompressor(coding string, from limit.Source) *chunkCompressor {
-	p := &chunkCompressor{sharedState: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
+	p := &chunkCompressor{sharedState: s, memory: limit.Reservation{Of: s.limits.memory, From: from}}
 	if p.memory.Resize(compressorBytes) != nil {
 		return nil
 	}

@@ -109,7 +109,7 @@ var withBundle = map[string]state.CommandType{
 // submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
 // because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
-	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
 	if err != nil {

@@ -74,7 +74,7 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 		return err
 	}
 	defer s.limits.batches.Give(from, 1)
-	results := limit.Hold{Of: s.limits.memory, From: from}
+	results := limit.Reservation{Of: s.limits.memory, From: from}
 	defer results.Release()
 
 	items, err := s.submitLines(c, &results)
@@ -119,7 +119,7 @@ func highestCursor(items []*batchItem) (index wire.Cursor) {
 
 // submitLines reads all lines, submits them, and returns when all have a result. An error means that the body as a whole is
 // bad. The lines before the error have been submitted by then, and are safe to send again.
-func (s *writeHandlers) submitLines(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
+func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
 		last    = make(map[registry.ID]*batchItem)      // the latest line for each identifier

@@ -26,7 +26,7 @@ const noEntryLimit = 0
 // page is a page that is being rendered, with its reservation in the memory budget.
 type page struct {
 	body   []byte
-	memory limit.Hold
+	memory limit.Reservation
 	left   int // how many more entries it may have
 
 	contentType []string // nil: JSON
@@ -39,7 +39,7 @@ type page struct {
 // page calls render to fill a page of at most maxEntries entries, and sends it with the freshness headers at.
 func (s *sharedState) page(c echo.Context, at asOf, maxEntries int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
-	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: maxEntries}
+	p := &page{memory: limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: maxEntries}
 	defer p.memory.Release()
 	if err := s.renderPage(ctx, p, render); err != nil {
 		return at.markNotFound(c, err)

@@ -164,7 +164,7 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 		return err
 	}
 	if c.Request().Method == http.MethodPost {
-		memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+		memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 		defer memory.Release()
 		if want.Disclosures, err = s.readDisclosures(c, &memory); err != nil {
 			return err
@@ -182,7 +182,7 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 
 // readDisclosures reads the body of a POST. A passport lists its non-public strands (pointers to data in a vault) only by their
 // digests. A client that was granted access to such strands sends their SD-JWT disclosures, to have them proved too.
-func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Hold) (all []registry.Disclosure, _ error) {
+func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Reservation) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
 		return nil, err

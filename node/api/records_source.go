@@ -42,7 +42,7 @@ type recordSource interface {
 
 	// lines looks up a batch of ids, and writes a line of NDJSON for each to w. In how, only the fields fresh and hint are set.
 	// An error means that the response is incomplete.
-	lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Hold) error
+	lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation) error
 }
 
 // lookup names a record, and optionally an earlier version of it, by operation or by time.
@@ -120,6 +120,6 @@ func (o nodeRecords) current(a *rendered) bool { return o.state.Current(a.stamp)
 
 func (nodeRecords) cacheIdleTime() time.Duration { return nodeCacheIdleTime }
 
-func (o nodeRecords) lines(b batchResolver, c echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Hold) error {
+func (o nodeRecords) lines(b batchResolver, c echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Reservation) error {
 	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

@@ -76,7 +76,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		return err
 	}
 	defer s.limits.resolves.Give(from, 1)
-	memory := limit.Hold{Of: s.limits.memory, From: from}
+	memory := limit.Reservation{Of: s.limits.memory, From: from}
 	defer memory.Release()
 
 	body, err := s.readBody(c, wire.MaxResolveBytes, &memory)

@@ -54,7 +54,7 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 		return err
 	}
 
-	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.sharedState.limits.memory, From: p.sharedState.limits.Source(r)}}
+	answer := &page{body: b.JSON(), memory: limit.Reservation{Of: p.sharedState.limits.memory, From: p.sharedState.limits.Source(r)}}
 	defer answer.memory.Release()
 	if err := answer.memory.Resize(len(answer.body)); err != nil {
 		return err

@@ -124,14 +124,14 @@ func (s *router) runLimited(c echo.Context, rt *route) (err error) {
 	return rt.handle(c)
 }
 
-// announcedKey is the key in a request's context for the memory reservation (*limit.Hold) that withBody makes. readBody
+// announcedKey is the key in a request's context for the memory reservation (*limit.Reservation) that withBody makes. readBody
 // enlarges that reservation when the body has arrived.
 const announcedKey = "announced"
 
 // withBody handles a request that has a body. Until the body has arrived, the request reserves only announcedBytes. So clients
 // that announce bodies and never send them cannot exhaust the memory budget.
 func (s *router) withBody(c echo.Context, rt *route, from limit.Source) error {
-	h := &limit.Hold{Of: s.limits.memory, From: from}
+	h := &limit.Reservation{Of: s.limits.memory, From: from}
 	if err := h.Resize(announcedBytes); err != nil {
 		return err
 	}

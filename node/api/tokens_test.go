@@ -172,7 +172,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
-			items, err := s.submitLines(c, &limit.Hold{Of: s.limits.memory, From: limit.Source{Exempt: true}})
+			items, err := s.submitLines(c, &limit.Reservation{Of: s.limits.memory, From: limit.Source{Exempt: true}})
 			if err != nil {
 				t.Error(err)
 			}

@@ -128,7 +128,7 @@ func readAnswer(conn io.Reader) error {
 		if _, err := io.ReadFull(conn, reason); err != nil {
 			return fmt.Errorf("the peer refused the connection without a reason: %w", err)
 		}
-		return cause.InText(string(reason)).Mark(fmt.Errorf("it refused: %q", reason))
+		return cause.InText(string(reason)).Attach(fmt.Errorf("it refused: %q", reason))
 	}
 	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' (accepted) or '-' (refused)", answer[0])
 }

@@ -8,12 +8,12 @@ import (
 
 // Stamps detects changes to a set of files, such as certificates, by remembering a fingerprint (stamp) of them.
 // Not safe for concurrent use.
-type Stamps pemfile.Stamps
+type Stamps pemfile.ChangeDetector
 
 // Changed reports whether the contents or the mode of one of the files have changed since the last call. The
 // first call returns true. If a file cannot be read, Changed returns an error and remembers nothing.
 func (s *Stamps) Changed(files ...string) (bool, error) {
-	return (*pemfile.Stamps)(s).Changed(files...)
+	return (*pemfile.ChangeDetector)(s).Changed(files...)
 }
 
 // LoadPair reads a certificate and its key from PEM files. It refuses a key that users other than its owner

@@ -9,43 +9,43 @@ import "sync"
 // An entry that this process has written counts with its boltCost. The entries found at startup are assumed to share the
 // file's size evenly.
 type sizeEstimate struct {
-	mu    sync.Mutex
-	marks []mark // in ascending order; the first mark is just before the log's first entry
-	last  uint64 // index of the last entry
-	total int64  // running total of bytes up to last; deletions do not reduce it
+	mu      sync.Mutex
+	samples []sample // in ascending order; the first mark is just before the log's first entry
+	last    uint64   // index of the last entry
+	total   int64    // running total of bytes up to last; deletions do not reduce it
 }
 
-// mark is a sample of the running total: its value, in bytes, at the time when the entry at index was the last one.
-type mark struct {
+// sample is a sample of the running total: its value, in bytes, at the time when the entry at index was the last one.
+type sample struct {
 	index uint64
 	bytes int64
 }
 
-// markEvery is the distance between two marks, in bytes. The log is truncated only at marks, so it may keep up to this
+// sampleEvery is the distance between two marks, in bytes. The log is truncated only at marks, so it may keep up to this
 // much less than the limit.
-const markEvery = 256 << 10
+const sampleEvery = 256 << 10
 
 // start resets the estimate for a log that holds the entries first..last in a file of size bytes.
 func (s *sizeEstimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.marks = nil
+	s.samples = nil
 	s.last = last
 	s.total = 0
 	if first == 0 { // the log is empty
-		s.marks = []mark{{index: last}}
+		s.samples = []sample{{index: last}}
 		return
 	}
 
-	// Divide the entries and the file's size into equal steps of about markEvery bytes, with a mark after each step.
-	s.marks = []mark{{index: first - 1}}
-	steps := max(size/markEvery, 1)
+	// Divide the entries and the file's size into equal steps of about sampleEvery bytes, with a mark after each step.
+	s.samples = []sample{{index: first - 1}}
+	steps := max(size/sampleEvery, 1)
 	for i := range steps {
 		entries := uint64(float64(last-first+1) * float64(i+1) / float64(steps))
-		s.marks = append(s.marks, mark{index: first - 1 + entries, bytes: size / steps * (i + 1)})
+		s.samples = append(s.samples, sample{index: first - 1 + entries, bytes: size / steps * (i + 1)})
 	}
-	s.total = s.marks[len(s.marks)-1].bytes
+	s.total = s.samples[len(s.samples)-1].bytes
 }
 
 // boltCost is how many bytes an entry with n bytes of data takes in Bolt's file. When entries are written in
@@ -70,8 +70,8 @@ func (s *sizeEstimate) stored(last uint64, bytes int64) {
 	defer s.mu.Unlock()
 	s.last = last
 	s.total += bytes
-	if s.total-s.marks[len(s.marks)-1].bytes >= markEvery {
-		s.marks = append(s.marks, mark{last, s.total})
+	if s.total-s.samples[len(s.samples)-1].bytes >= sampleEvery {
+		s.samples = append(s.samples, sample{last, s.total})
 	}
 }
 
@@ -80,8 +80,8 @@ func (s *sizeEstimate) stored(last uint64, bytes int64) {
 func (s *sizeEstimate) removed(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.marks) > 1 && s.marks[1].index <= index {
-		s.marks = s.marks[1:]
+	for len(s.samples) > 1 && s.samples[1].index <= index {
+		s.samples = s.samples[1:]
 	}
 }
 
@@ -89,7 +89,7 @@ func (s *sizeEstimate) removed(index uint64) {
 func (s *sizeEstimate) retained() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.total - s.marks[0].bytes
+	return s.total - s.samples[0].bytes
 }
 
 // after returns how many bytes the log would hold without the entries up to index.
@@ -97,8 +97,8 @@ func (s *sizeEstimate) after(index uint64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	before := s.marks[0].bytes
-	for _, m := range s.marks {
+	before := s.samples[0].bytes
+	for _, m := range s.samples {
 		if m.index <= index {
 			before = m.bytes
 		}
@@ -110,7 +110,7 @@ func (s *sizeEstimate) after(index uint64) int64 {
 func (s *sizeEstimate) trailing(limit int64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, m := range s.marks {
+	for _, m := range s.samples {
 		if s.total-m.bytes <= limit {
 			return max(s.last-min(m.index, s.last), 1)
 		}

@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// sizeEstimate tracks the bytes in the log, with a precision of markEvery bytes. retained is their sum, and trailing(limit)
+// sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained is their sum, and trailing(limit)
 // is how many of the newest entries fit into limit.
 func TestSizeCutsToTheLimit(t *testing.T) {
 	t.Parallel()
@@ -26,13 +26,13 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 		if n < 1 || int64(n)*entryBytes > max(limit, entryBytes) {
 			t.Errorf("trailing(%d) = %d entries of %d bytes, want at least one and no more than fit", limit, n, entryBytes)
 		}
-		if limit >= markEvery && limit < 10_000*entryBytes && int64(n)*entryBytes < limit-2*markEvery {
+		if limit >= sampleEvery && limit < 10_000*entryBytes && int64(n)*entryBytes < limit-2*sampleEvery {
 			t.Errorf("trailing(%d) = %d entries, want nearly as many as fit", limit, n)
 		}
 	}
 
 	s.removed(8000)
-	if got := s.retained(); got < 2000*entryBytes || got > 2000*entryBytes+markEvery+entryBytes {
+	if got := s.retained(); got < 2000*entryBytes || got > 2000*entryBytes+sampleEvery+entryBytes {
 		t.Errorf("after removing 8000, retained %d, want about %d", got, 2000*entryBytes)
 	}
 }

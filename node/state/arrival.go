@@ -41,13 +41,13 @@ type arrivalPage struct {
 	Move   int           // number of the passport's earlier moves
 	Chain  merkle.Hash   // the donor's hash chain over the history; tells two histories of a passport apart
 	From   uint64        // number of pieces in earlier pages
-	Pieces []piece
+	Pieces []historyItem
 	Last   *lastPage
 }
 
-// piece is one element of a history: either an operation with its salt, or an earlier move. N is the operation's
+// historyItem is one element of a history: either an operation with its salt, or an earlier move. N is the operation's
 // seq or the move's number.
-type piece struct {
+type historyItem struct {
 	_    struct{} `cbor:",toarray"`
 	N    uint64
 	Op   *operationRow
@@ -60,7 +60,7 @@ type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
 	Lineage  lineageRow // summary of the history, as of the time when the donor closed the passport
 	Moves    []lineageMove
-	Transfer piece
+	Transfer historyItem
 	Move     moveRow // without ArrivedSalt and Position
 	Strands  []importedStrand
 }
@@ -193,7 +193,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 			"passport moved abroad", l.ID)
 	}
 
-	pieces, last, err := piecesOf(s.History(), o.bundle)
+	pieces, last, err := historyItemsOf(s.History(), o.bundle)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -207,8 +207,8 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 	return c, nil, err
 }
 
-// piecesOf converts the verified bundle of a closed passport into the pieces to stage and the last page.
-func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *lastPage, err error) {
+// historyItemsOf converts the verified bundle of a closed passport into the pieces to stage and the last page.
+func historyItemsOf(history *registry.Replay, b *proof.Bundle) (pieces []historyItem, last *lastPage, err error) {
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
@@ -229,7 +229,7 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 					"the checkpoint and policies of the passport's old registry are too large: expected at most %d bytes",
 					proof.MaxClosing)
 			}
-			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
+			pieces = append(pieces, historyItem{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
 			// An arrival directly follows its closing, and completes the piece of that move.
 			move := pieces[len(pieces)-1].Move
@@ -238,7 +238,7 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 		default:
 			op := newOperationRow(operations[step.Seq].Operation, carriedPosition, e.Time)
 			op.Undone = operations[step.Seq].Undone
-			pieces = append(pieces, piece{N: step.Seq, Op: op, Salt: e.Salt})
+			pieces = append(pieces, historyItem{N: step.Seq, Op: op, Salt: e.Salt})
 		}
 	}
 
@@ -290,7 +290,7 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 
 // fill skips the pieces that are staged already, and adds as many of the others as fit into the page. It adds last
 // if all pieces are in and there is room.
-func (c *arrivalPage) fill(pieces []piece, last *lastPage, staged uint64) error {
+func (c *arrivalPage) fill(pieces []historyItem, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
 	for _, p := range pieces[min(staged, uint64(len(pieces))):] {
@@ -359,7 +359,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 }
 
 // stage writes the rows of a piece. They may replace rows from an earlier stay of the passport.
-func (a *applier) stage(of ref, p piece) error {
+func (a *applier) stage(of ref, p historyItem) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// bases are the URLs of one registry's nodes. good is the number of the node that the next call asks first.
-type bases struct {
+// baseURLs are the URLs of one registry's nodes. good is the number of the node that the next call asks first.
+type baseURLs struct {
 	urls []string // without trailing slash
 	good atomic.Uint32
 }
@@ -43,11 +43,11 @@ func isBaseURL(u *url.URL) bool {
 	return isHTTP && u.Host != "" && !hasSuffix
 }
 
-func (b *bases) current() string { return b.urls[b.good.Load()] }
+func (b *baseURLs) current() string { return b.urls[b.good.Load()] }
 
 // turns records which nodes one call has tried.
 type turns struct {
-	*bases
+	*baseURLs
 	last   int  // the node whose answer was taken last
 	served bool // the last ask has ended without an error
 	broken int  // answers in a row that have failed after that

@@ -63,11 +63,11 @@ const (
 
 // Client is a client of one registry.
 type Client struct {
-	bases   bases
-	http    *http.Client
-	options Options
-	clock   skew.Clock
-	hops    int // how many registries have referred to the next one
+	baseURLs baseURLs
+	http     *http.Client
+	options  Options
+	clock    skew.Clock
+	hops     int // how many registries have referred to the next one
 
 	description description
 	outages     *retrywindow.Windows // of the countries behind a resolver: see Resolve
@@ -102,7 +102,7 @@ func New(baseURL string, o Options) (*Client, error) {
 	}
 
 	return &Client{
-		bases:       bases{urls: urls},
+		baseURLs:    baseURLs{urls: urls},
 		options:     o,
 		outages:     retrywindow.New(o.Retry),
 		description: description{lock: make(chan struct{}, 1)},
@@ -129,7 +129,7 @@ func NewTransport() *http.Transport {
 
 // Base is the URL to which paths are appended. With several nodes, it is the URL of the node that the next
 // call asks first.
-func (c *Client) Base() string { return c.bases.current() }
+func (c *Client) Base() string { return c.baseURLs.current() }
 
 // Now returns the registry's time, as the header Date of its latest response has stated it. known is false before the first
 // response. Date is not signed, so never judge the age of a proof by this time.

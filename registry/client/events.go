@@ -45,7 +45,7 @@ type Follow struct {
 //
 // The error's kind is Unverifiable when the registry's positions do not rise.
 func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) error) error {
-	r := reader{Follow: f, client: c, each: each, nodes: turns{bases: &c.bases}}
+	r := reader{Follow: f, client: c, each: each, nodes: turns{baseURLs: &c.baseURLs}}
 	r.fresh, _ = ctx.Value(freshnessKey{}).(*Freshness)
 	if r.fresh == nil {
 		r.fresh = new(Freshness)

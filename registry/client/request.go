@@ -72,7 +72,7 @@ func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
 	if r.tries != nil {
 		r.tries.Add(1)
 	}
-	if r.writes && len(c.bases.urls) > 1 {
+	if r.writes && len(c.baseURLs.urls) > 1 {
 		stopPinging := c.ping(ctx, r.base, r.alive)
 		defer stopPinging()
 	}

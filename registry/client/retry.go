@@ -20,7 +20,7 @@ const (
 // over. If a node is unavailable, it asks all others before it pauses.
 func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 	deadline := time.Now().Add(c.options.Retry)
-	nodes := turns{bases: &c.bases}
+	nodes := turns{baseURLs: &c.baseURLs}
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		err := try(&nodes)
 		for err != nil && ctx.Err() == nil && nodes.next(err) {

@@ -39,7 +39,7 @@ func (v *verifier) policy(h *History) error {
 	}
 	v.policies = s.policies
 	if err := v.trust.checkAdmitted(s.Policy()); err != nil {
-		return because{err, ErrNotAdmitted}
+		return reasonError{err, ErrNotAdmitted}
 	}
 	return nil
 }
@@ -74,8 +74,8 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	return s.add(merkle.TypePolicy, s.Opening.Count, e, e.Salt)
 }
 
-// judge is the policy that an entry is judged by.
-type judge struct {
+// policyInForce is the policy that an entry is judged by.
+type policyInForce struct {
 	registry.Policy
 	first bool // the entry may be older than the first policy
 }
@@ -83,15 +83,15 @@ type judge struct {
 // at returns the policy that judged the entries of this time. Entries of one Raft entry share their time, so
 // their order is not known. If a policy was among them, the result allows what this policy or the one before
 // it allows. A recovery window never gets shorter.
-func (ps policies) at(t registry.Millis) judge {
+func (ps policies) at(t registry.Millis) policyInForce {
 	next := slices.IndexFunc(ps, func(p inForce) bool { return p.from > t })
 	if next < 0 {
 		next = len(ps)
 	}
 	if next == 0 {
-		return judge{*ps[0].Policy, true}
+		return policyInForce{*ps[0].Policy, true}
 	}
-	j := judge{*ps[next-1].Policy, ps[0].from == t}
+	j := policyInForce{*ps[next-1].Policy, ps[0].from == t}
 	for i := next - 1; i > 0 && ps[i].from == t; i-- {
 		j.Accreditation = slices.Concat(j.Accreditation, ps[i-1].Accreditation)
 		j.MaxClockSkew = max(j.MaxClockSkew, ps[i-1].MaxClockSkew)
@@ -101,7 +101,7 @@ func (ps policies) at(t registry.Millis) judge {
 
 // checkIat refuses a signature that was dated ahead. How old it may be depended on the clock of a leader,
 // which nobody knows any more (DESIGN 6, rule 5).
-func (j *judge) checkIat(iat int64, t registry.Millis) error {
+func (j *policyInForce) checkIat(iat int64, t registry.Millis) error {
 	if ahead := iat - t.Unix(); ahead > j.MaxClockSkew && !j.first {
 		return wrong("iat is %d s after the entry: expected at most %d", ahead, j.MaxClockSkew)
 	}

@@ -155,7 +155,7 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 		c.Time = complete
 	}
 	if age := now.Sub(c.Time); age > MaxAge {
-		return because{wrong("the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
+		return reasonError{wrong("the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
 			age.Round(time.Second), MaxAge), ErrStale}
 	}
 	return nil
@@ -202,7 +202,7 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 		others += "; there is none of " + strings.Join(missing, ", ")
 	}
 	lack := wrong("the checkpoint has %d good cosignatures: expected the quorum %q%s", len(counted), t.quorum, others)
-	return time.Time{}, because{lack, ErrNoQuorum}
+	return time.Time{}, reasonError{lack, ErrNoQuorum}
 }
 
 func wrong(format string, args ...any) error {
@@ -231,8 +231,8 @@ type EntryError struct {
 
 func (EntryError) Error() string { return "an entry of the log is invalid" }
 
-// because adds a reason to an error, and leaves its text as it is.
-type because struct{ refusal, reason error }
+// reasonError adds a reason to an error, and leaves its text as it is.
+type reasonError struct{ refusal, reason error }
 
-func (b because) Error() string   { return b.refusal.Error() }
-func (b because) Unwrap() []error { return []error{b.refusal, b.reason} }
+func (b reasonError) Error() string   { return b.refusal.Error() }
+func (b reasonError) Unwrap() []error { return []error{b.refusal, b.reason} }

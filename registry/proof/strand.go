@@ -107,7 +107,7 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if err != nil {
 		err = wrong("%s: %v", what, err)
 		if p.Last != nil {
-			err = because{err, EntryError{p.Last.Time}}
+			err = reasonError{err, EntryError{p.Last.Time}}
 		}
 		return s, err
 	}

@@ -214,7 +214,7 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	if before != nil && opening.Count < before.Opening.Count {
 		hidden := wrong("%s has %d entries in the map, and %d were proved before: the registry hides a change",
 			what, opening.Count, before.Opening.Count)
-		return nil, because{hidden, ErrFewer}
+		return nil, reasonError{hidden, ErrFewer}
 	}
 	if before != nil && before.origin == v.answer.Origin && before.contradicts(opening) {
 		return nil, rewritten(what, opening.Count)
@@ -267,7 +267,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 				h.name(), s.From(), e.Time)
 		}
 		if err := apply(s, e); err != nil {
-			return nil, because{wrong("%s, entry %d: %v", h.name(), s.From(), err), EntryError{e.Time}}
+			return nil, reasonError{wrong("%s, entry %d: %v", h.name(), s.From(), err), EntryError{e.Time}}
 		}
 		s.last = e.Time
 		s.lastLeaves = e.leaves()

@@ -10,16 +10,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Needs says in words what is lost, and must still be signed. It is zero if the record is as good as it was.
-type Needs struct {
+// Outstanding says in words what is lost, and must still be signed. It is zero if the record is as good as it was.
+type Outstanding struct {
 	Owner    string
 	Operator string // of the registry
 }
 
 // None reports whether nothing is needed.
-func (n Needs) None() bool { return n == Needs{} }
+func (n Outstanding) None() bool { return n == Outstanding{} }
 
-func (n Needs) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
+func (n Outstanding) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
 
 // LacksHistory reports whether a record has a history that its proof leaves out, so that Check cannot tell who has signed.
 func LacksHistory(record *proof.Subject) bool {
@@ -27,24 +27,24 @@ func LacksHistory(record *proof.Subject) bool {
 }
 
 // Check compares m with the same record in a later log of the same country. LacksHistory must be false for the record.
-func (m Mark) Check(record *proof.Subject) Needs {
+func (m Mark) Check(record *proof.Subject) Outstanding {
 	was := m.Status.Record()
 	switch {
 	case record.Extends(m.Opening):
-		return Needs{}
+		return Outstanding{}
 	case record.Opening.Count == 0:
-		return Needs{Owner: "the whole record is lost: its owner must make a new one, or move it to this country again"}
+		return Outstanding{Owner: "the whole record is lost: its owner must make a new one, or move it to this country again"}
 	case record.Status() == registry.Erased:
 		return m.checkErased(record)
 	case was == merkle.Erased:
-		return Needs{Owner: "it was erased, which is final: its owner must erase it again"}
+		return Outstanding{Owner: "it was erased, which is final: its owner must erase it again"}
 	}
 
-	var n Needs
+	var n Outstanding
 	if m.operation == (operationMark{}) || record.History() == nil {
 		n = m.checkCount(record)
 	} else {
-		n = Needs{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
+		n = Outstanding{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
 	}
 	if m.Status.Organisation() == merkle.OrgRevoked && record.OrgStatus() != registry.OrgRevoked {
 		n.Operator = "it was revoked, which is final: the registry's operator must revoke it again"
@@ -53,17 +53,17 @@ func (m Mark) Check(record *proof.Subject) Needs {
 }
 
 // checkErased accepts an erasure that can have followed the marked entries. Who has signed it is erased too.
-func (m Mark) checkErased(record *proof.Subject) Needs {
+func (m Mark) checkErased(record *proof.Subject) Outstanding {
 	const deactivateAndErase = 2
 	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
 	if ended || record.Opening.Count >= m.Count+deactivateAndErase {
-		return Needs{}
+		return Outstanding{}
 	}
-	return Needs{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
+	return Outstanding{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
 }
 
 // checkCount is the rule for a reader who knows only the number of entries and the standing.
-func (m Mark) checkCount(record *proof.Subject) (n Needs) {
+func (m Mark) checkCount(record *proof.Subject) (n Outstanding) {
 	switch {
 	case m.Status.Record() == merkle.Deactivated && record.Status() == registry.Active:
 		n.Owner = "its owner must deactivate it again"

@@ -27,7 +27,7 @@ type Loss struct {
 	id      registry.ID
 	kept    Kept
 	strands []registry.Disclosure // that the wallet knows, past ones too
-	needs   repair.Needs
+	needs   repair.Outstanding
 }
 
 // lossIn compares a proof with the kept one. It returns nil unless a restore lies between the two. It also does so if the kept

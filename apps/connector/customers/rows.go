@@ -148,7 +148,7 @@ func (t *tx) decode(key string, value []byte, v any) bool {
 	if json.Unmarshal(value, v) != nil { // omit the key and the decoder's message, because both may contain a passport
 		kind, _, _ := strings.Cut(key, "/")
 		damaged := fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind)
-		t.fail(cause.FileDamaged.Mark(damaged))
+		t.fail(cause.FileDamaged.Attach(damaged))
 	}
 	return t.err == nil
 }

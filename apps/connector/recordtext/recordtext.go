@@ -56,7 +56,7 @@ func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error
 		if !begun {
 			begun = true
 			if mark {
-				fmt.Fprint(w, table.Mark)
+				fmt.Fprint(w, table.BOM)
 			}
 			if err := out.WriteHeader(); err != nil {
 				return err

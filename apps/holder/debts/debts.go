@@ -108,7 +108,7 @@ func AddUp(lines []Line) Statement {
 // CSV formats the lines as CSV (RFC 4180). It starts with a byte order mark, so that spreadsheets detect UTF-8.
 func (d Statement) CSV() string {
 	var text strings.Builder
-	text.WriteString(table.Mark + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",
+	text.WriteString(table.BOM + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",
 		"currency", "per", "discount_percent", "owed", "receipts"))
 
 	for _, l := range d.Lines {

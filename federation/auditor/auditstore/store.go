@@ -24,7 +24,7 @@ import (
 )
 
 // ErrDamaged is the kind of error for a state that must be rebuilt. After any other error, the call can be repeated.
-var ErrDamaged = cause.FileDamaged.Mark(errors.New("the auditor's state is damaged"))
+var ErrDamaged = cause.FileDamaged.Attach(errors.New("the auditor's state is damaged"))
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))

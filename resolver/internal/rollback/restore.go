@@ -86,7 +86,7 @@ func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 
 // Unrepaired returns what must be signed again before a record satisfies its marks. abroad is the record's mark from
 // the country where it last lived, or zero.
-func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.Needs) {
+func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.Outstanding) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
 		// A passport that has returned cannot repeat its lost move abroad. Check it against the later mark from that

@@ -186,7 +186,7 @@ const (
 
 // WriteCSV writes entries for a spreadsheet. more returns the cells of the added columns, and can be nil.
 func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) []string) error {
-	if _, err := io.WriteString(w, table.Mark); err != nil {
+	if _, err := io.WriteString(w, table.BOM); err != nil {
 		return err
 	}
 

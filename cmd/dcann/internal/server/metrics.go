@@ -10,7 +10,7 @@ import (
 
 // monitor registers the metrics that every server has (docs/reference/metrics.md). Those that a node has too mean the same
 // there, so one alert serves all programs. The server must have a listener.
-func (f *frame) monitor(metrics prometheus.Registerer) {
+func (f *openServer) monitor(metrics prometheus.Registerer) {
 	s := f.Listener
 	_ = metrics.Register(collectors.NewGoCollector()) // a resolver has these two already
 	_ = metrics.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

@@ -17,7 +17,7 @@ const slowOpening = 250 * time.Millisecond
 
 // open opens the role. That can take longer than systemd or a startup probe allows, as when a gate replays its journal. So
 // meanwhile the frame asks for more time, and answers the probes at the address of --monitor.
-func (f *frame) open(ctx context.Context) (*Parts, error) {
+func (f *openServer) open(ctx context.Context) (*Parts, error) {
 	var waiting sync.WaitGroup
 	defer waiting.Wait()
 	opening, opened := context.WithCancel(ctx)
@@ -32,7 +32,7 @@ func (f *frame) open(ctx context.Context) (*Parts, error) {
 	return f.Role.Open(ctx, f.Env)
 }
 
-func (f *frame) answerWhileOpening(ctx context.Context) {
+func (f *openServer) answerWhileOpening(ctx context.Context) {
 	if f.kind.Organisation == "" || f.org.monitor == "" {
 		return
 	}

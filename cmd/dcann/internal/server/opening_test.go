@@ -59,7 +59,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	check(manager.SetDeadline(time.Now().Add(testkit.Patience)))
 
 	// frame is the runtime that the servers share. This one has a monitoring address, and the socket above as its systemd.
-	f := &frame{Env: &Env{Settings: &Settings{kind: Kind{Name: "gate", Organisation: "provider"}}, Log: slog.New(slog.DiscardHandler)}}
+	f := &openServer{Env: &Env{Settings: &Settings{kind: Kind{Name: "gate", Organisation: "provider"}}, Log: slog.New(slog.DiscardHandler)}}
 	f.org.monitor = testkit.Address(t)
 	session := new(program.Session)
 	f.Session = session

@@ -39,8 +39,8 @@ func (o *organisation) add(s *Settings) {
 	f.StringVar(&o.admin, "admin", "", "admin socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
 	f.StringVar(&o.monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
 	f.BoolVar(&s.Service.LimitLoopback, "limit-loopback", false, "apply the per-address rate limits to loopback clients too")
-	process.Mark(f, process.IsSocket, "admin")
-	process.Mark(f, process.IsKey, "sign-key")
+	process.Annotate(f, process.IsSocket, "admin")
+	process.Annotate(f, process.IsKey, "sign-key")
 }
 
 // check opens no file. The error is a usage error.

@@ -59,7 +59,7 @@ func (p probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // describe returns what the JSON form of /readyz says about this server.
-func (f *frame) describe() readiness.Server {
+func (f *openServer) describe() readiness.Server {
 	return readiness.Server{Role: f.kind.Name, Version: f.Session.Version}
 }
 

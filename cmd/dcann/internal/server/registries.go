@@ -58,7 +58,7 @@ func (s *registrySettings) add(f *pflag.FlagSet) {
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "root zone refresh interval: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a verified record is cached: 1s to 5m")
-	process.Mark(f, process.IsPath, "trust", "ca", "zone-root")
+	process.Annotate(f, process.IsPath, "trust", "ca", "zone-root")
 }
 
 // check checks the settings, and opens no file. The error is a usage error.

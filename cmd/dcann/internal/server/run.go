@@ -33,8 +33,8 @@ type Readiness struct {
 	Monitor string `json:"monitor,omitzero"` // URL
 }
 
-// frame is a server whose role is open.
-type frame struct {
+// openServer is a server whose role is open.
+type openServer struct {
 	*Env
 	parts   *Parts
 	metrics *prometheus.Registry
@@ -54,7 +54,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	memoryLimit := process.LimitMemory(s.Session, log)
 	defer runtime.KeepAlive(process.Ballast(s.Session, s.kind.Ballast, memoryLimit))
 
-	f := &frame{metrics: prometheus.NewRegistry()}
+	f := &openServer{metrics: prometheus.NewRegistry()}
 	f.Env = &Env{Settings: s, Log: log, Metrics: f.metrics, Health: f.health}
 	if err := f.load(); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 }
 
 // awaitStop returns when a part has ended ctx, or when parent is done and the server has drained.
-func (f *frame) awaitStop(ctx, parent context.Context) {
+func (f *openServer) awaitStop(ctx, parent context.Context) {
 	select {
 	case <-parent.Done():
 	case <-ctx.Done():
@@ -120,7 +120,7 @@ func (f *frame) awaitStop(ctx, parent context.Context) {
 }
 
 // load does what can fail before anything is written.
-func (f *frame) load() (err error) {
+func (f *openServer) load() (err error) {
 	f.Session.Keyring().SetUnattended()
 	if err := f.Role.Load(f.Settings); err != nil {
 		return err
@@ -140,7 +140,7 @@ func (f *frame) load() (err error) {
 }
 
 // start starts all that runs until ctx is done.
-func (f *frame) start(ctx context.Context, work *group) error {
+func (f *openServer) start(ctx context.Context, work *group) error {
 	f.startSignerProbe(ctx, work)
 	if f.Service.HTTP != "" {
 		f.ready.HTTP = f.Listener.URL()
@@ -172,7 +172,7 @@ func (f *frame) start(ctx context.Context, work *group) error {
 }
 
 // startSignerProbe makes the first probe at once, so that a server without its agent is never reported as healthy.
-func (f *frame) startSignerProbe(ctx context.Context, work *group) {
+func (f *openServer) startSignerProbe(ctx context.Context, work *group) {
 	f.signers.keys = f.Session.Keyring().AgentKeys()
 	f.signers.log = f.Log
 	if len(f.signers.keys) == 0 {
@@ -186,7 +186,7 @@ func (f *frame) startSignerProbe(ctx context.Context, work *group) {
 	})
 }
 
-func (f *frame) health() (warnings []string, notReady error) {
+func (f *openServer) health() (warnings []string, notReady error) {
 	if f.Drain.Begun() {
 		return nil, service.ErrStopping
 	}
@@ -220,7 +220,7 @@ func (f *frame) health() (warnings []string, notReady error) {
 
 // public returns the handler of the public address. An organisation has no metrics there: they would tell strangers when
 // its customers are active.
-func (f *frame) public() http.Handler {
+func (f *openServer) public() http.Handler {
 	h := f.parts.Public
 	switch {
 	case f.kind.Organisation != "":
@@ -239,7 +239,7 @@ func (f *frame) public() http.Handler {
 }
 
 // listenPrivately serves the operator's socket and the address of --monitor.
-func (f *frame) listenPrivately(ctx context.Context, work *group) error {
+func (f *openServer) listenPrivately(ctx context.Context, work *group) error {
 	metrics := promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) {
 		if next == nil {
@@ -283,7 +283,7 @@ func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log
 }
 
 // watch logs each change of readiness until ctx is done, and announces the server whenever it has become ready.
-func (f *frame) watch(ctx context.Context) error {
+func (f *openServer) watch(ctx context.Context) error {
 	said := ""
 	ready := false
 	for pause := 10 * time.Millisecond; timeutil.Sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
@@ -306,7 +306,7 @@ func (f *frame) watch(ctx context.Context) error {
 }
 
 // announce logs the line "ready", and writes the ready file the first time.
-func (f *frame) announce() error {
+func (f *openServer) announce() error {
 	r := f.ready
 	if f.parts.Describe != nil {
 		f.parts.Describe(&r)

@@ -47,7 +47,7 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	program.AllowNever(f, "0s", "shutdown-delay")
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long to wait for in-flight requests at shutdown")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
-	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
+	process.Annotate(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
 
 	c.Public = !k.Quiet
 	if k.Organisation != "" {
@@ -107,7 +107,7 @@ func (s *Settings) AddNetwork() {
 	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
 	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
 	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
-	process.Mark(s.Flags, process.IsPath, "ca")
+	process.Annotate(s.Flags, process.IsPath, "ca")
 }
 
 // Require returns a usage error if one of these settings is empty.

@@ -149,5 +149,5 @@ func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) err
 	if status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed {
 		return nil
 	}
-	return cause.Status(status).Mark(fmt.Errorf("status %d", status))
+	return cause.Status(status).Attach(fmt.Errorf("status %d", status))
 }

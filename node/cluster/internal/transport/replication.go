@@ -111,5 +111,5 @@ func withCause(err error) error {
 	if err == nil {
 		return nil
 	}
-	return cause.InText(err.Error()).Mark(err)
+	return cause.InText(err.Error()).Attach(err)
 }

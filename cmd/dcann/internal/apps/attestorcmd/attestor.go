@@ -114,7 +114,7 @@ func (r *role) Add(s *server.Settings) {
 		"scopes to request besides openid (default: profile, phone or address, depending on the kind)")
 	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "require one of these acr values (default: accept any login)")
 	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: map a claim to the provider's name for it, such as iban=account_iban")
-	process.Mark(f, process.IsPath, "oidc-client-secret-file", "oidc-client-key")
+	process.Annotate(f, process.IsPath, "oidc-client-secret-file", "oidc-client-key")
 }
 
 func (r *role) Check(*server.Settings) (err error) {

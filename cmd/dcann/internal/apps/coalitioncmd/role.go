@@ -61,7 +61,7 @@ func (r *role) Add(s *server.Settings) {
 	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for an unreachable vault: 0 to 168h")
 	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "maximum members per vault; no table is published while a vault exceeds it")
 	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
-	process.Mark(f, process.IsPath, "questions")
+	process.Annotate(f, process.IsPath, "questions")
 }
 
 func (r *role) Check(*server.Settings) (err error) {

@@ -44,7 +44,7 @@ func (r *role) Add(s *server.Settings) {
 	f.StringVar(&c.URL, "url", "",
 		"issuer `URL`, where browsers reach --http on your accredited domain; may include a path")
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
-	process.Mark(f, server.IsAddress, "api")
+	process.Annotate(f, server.IsAddress, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")
@@ -116,7 +116,7 @@ func (r *role) addScope(e process.Entry) error {
 	months := f.Int("months", 0, "")
 	f.Lookup("since").Hidden = true
 	f.Lookup("redirect-uri").Hidden = true
-	process.Mark(f, process.IsPath, "terms-file")
+	process.Annotate(f, process.IsPath, "terms-file")
 	if err := e.Apply(f); err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func (r *role) addApplication(e process.Entry) error {
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")
-	process.Mark(f, process.IsPath, name+"-file")
+	process.Annotate(f, process.IsPath, name+"-file")
 
 	return func() ([]string, error) {
 		if *file != "" && *text != "" {

@@ -45,7 +45,7 @@ func writeCSV(a *program.Session, rows [][]string) error {
 	out := table.NewWriter(a.Stdout, "", rows[0], nil)
 	if a.PrintsToTerminal() {
 		out.Escape = program.Visible
-	} else if _, err := io.WriteString(a.Stdout, table.Mark); err != nil {
+	} else if _, err := io.WriteString(a.Stdout, table.BOM); err != nil {
 		return err
 	}
 	for _, row := range rows {

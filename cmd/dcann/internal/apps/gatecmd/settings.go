@@ -57,7 +57,7 @@ func (r *role) Add(s *server.Settings) {
 	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often to read and verify all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
 		"serve even though the stores have lost data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
-	process.Mark(f, process.IsPath, "revocations")
+	process.Annotate(f, process.IsPath, "revocations")
 }
 
 // timeFlag is a time by RFC 3339, or empty.

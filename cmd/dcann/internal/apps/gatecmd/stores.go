@@ -52,7 +52,7 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 	f.StringVar(&s.upstream, "upstream", "", "URL of an existing vault that stores the files: WebDAV, Solid or another HTTP store")
 	f.StringVar(&s.upstreamAuth, "upstream-auth-file", "",
 		"file with the gate's Authorization header for --upstream, such as: Bearer …")
-	process.Mark(f, process.IsPath, "upstream-auth-file")
+	process.Annotate(f, process.IsPath, "upstream-auth-file")
 }
 
 func (s *storeSettings) check() error {

@@ -125,7 +125,7 @@ func (r *listing) begin(out string) error {
 	if r.onTerminal() {
 		r.csv.Escape = program.Visible
 	} else {
-		_, _ = r.out.WriteString(table.Mark) // Flush returns the error
+		_, _ = r.out.WriteString(table.BOM) // Flush returns the error
 	}
 	return r.csv.WriteHeader()
 }

@@ -41,7 +41,7 @@ func (p *cosigning) Add(s *server.Settings) {
 	f.StringVar(&p.key, "key", "", "Ed25519 cosigning key; use it for nothing else (dcann key new)")
 	f.StringVar(&p.name, "name", "", "key name: your host name and an optional path, such as example.org/witness")
 	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: the wallet's trust.txt)")
-	process.Mark(f, process.IsPath, "key", "trust", "zone-root")
+	process.Annotate(f, process.IsPath, "key", "trust", "zone-root")
 }
 
 func (p *cosigning) loadKey(a *program.Session) error {

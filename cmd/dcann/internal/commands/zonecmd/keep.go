@@ -131,7 +131,7 @@ func (k *keeper) Add(s *server.Settings) {
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
-	process.Mark(f, process.IsPath, "dir", "key")
+	process.Annotate(f, process.IsPath, "dir", "key")
 }
 
 func (k *keeper) Check(s *server.Settings) (err error) {

@@ -35,8 +35,8 @@ func (b *BackupSettings) Add(f *pflag.FlagSet) {
 	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of CA certificates for the backup S3 server, instead of the system CAs")
 	f.StringVar(&b.server.Proxy, "backup-proxy", "", "proxy `URL` for the backup S3 server (default HTTPS_PROXY)")
 
-	Mark(f, IsPath, "backup-credentials", "backup-ca")
-	Mark(f, isPathOrURL, "backup-dir")
+	Annotate(f, IsPath, "backup-credentials", "backup-ca")
+	Annotate(f, isPathOrURL, "backup-dir")
 }
 
 // ReadBackupSettings reads these settings alone, from the environment and the file of any server. path may be empty.

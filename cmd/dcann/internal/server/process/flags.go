@@ -50,7 +50,7 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 // AddPassphrase adds --passphrase-file as a setting of a server that has a key. It takes the place of the shared flag.
 func AddPassphrase(f *pflag.FlagSet) {
 	f.String("passphrase-file", "", program.PassphraseUsage)
-	Mark(f, IsPath, "passphrase-file")
+	Annotate(f, IsPath, "passphrase-file")
 }
 
 const aliasAnnotation = "dcann_alias_of"

@@ -24,8 +24,8 @@ const (
 	isPathOrURL = "dcann_path_or_url"
 )
 
-// Mark annotates the flags with these names.
-func Mark(flags *pflag.FlagSet, as string, names ...string) {
+// Annotate annotates the flags with these names.
+func Annotate(flags *pflag.FlagSet, as string, names ...string) {
 	for _, name := range names {
 		if err := flags.SetAnnotation(name, as, nil); err != nil {
 			panic(err) // there is no such flag
