@@ -27,8 +27,8 @@ import (
 type Countries struct {
 	V int `json:"v"` // 1
 
-	// Test marks the zone of a test network. Only such a zone has ISO 3166 user-assigned country codes, such as xa
-	// (DESIGN 3), and may use http, private addresses and a quorum of zero. The value never changes.
+	// Test marks the zone of a test network. Only such a zone has ISO 3166 user-assigned country codes, such as xa,
+	// and may use http, private addresses and a quorum of zero. The value never changes.
 	Test bool `json:"test,omitzero"`
 
 	Countries []Country  `json:"countries"` // by ascending code; none is ever deleted

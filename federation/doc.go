@@ -1,5 +1,5 @@
 // Package federation fetches and verifies the root zone: the signed list of the countries in the network, with the
-// addresses and keys of their registries (DESIGN 14). A [Follower] keeps a verified [Zone] up to date, and implements
+// addresses and keys of their registries. A [Follower] keeps a verified [Zone] up to date, and implements
 // resolver.Trust for all countries:
 //
 //	zone, err := federation.NewFollower(federation.Config{Root: pinned, Dir: dir, Sources: urls})

@@ -38,7 +38,7 @@ const (
 	mldsaKeySize = 1312 // bytes of a public key of ML-DSA-44 (FIPS 204)
 )
 
-// Validate checks the rules of DESIGN 14 that need no earlier zone. The error's kind is Invalid.
+// Validate checks the rules of registry/DESIGN.md that need no earlier zone. The error's kind is Invalid.
 func (cs Countries) Validate() error {
 	if cs.V != 1 {
 		return invalid("countries.json has version %d: expected 1", cs.V)

@@ -22,7 +22,7 @@ import (
 // which hold the hash of the list. An online key regularly signs the snapshot and the timestamp, to show that the zone is
 // current. The version of these two is the Unix time of their signing.
 
-// How long the files are valid (DESIGN 14).
+// How long the files are valid.
 const (
 	BoardValidity     = 365 * 24 * time.Hour // of root and targets
 	SnapshotValidity  = 7 * 24 * time.Hour

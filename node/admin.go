@@ -33,7 +33,7 @@ import (
 //	POST /policy            applies the next policy, the registry's signed settings and keys (compact JWS); an
 //	                        accreditation key of the current policy must have signed it, and the root zone
 //	                        (the signed list of all registries) must list the new policy's keys
-//	POST /level             raises the feature level (a number, DESIGN 8); all nodes must run a release that
+//	POST /level             raises the feature level (a number); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
 //	POST /cluster/found     founds the registry, if the nodes wait for that (Config.ManualFounding)

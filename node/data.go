@@ -49,7 +49,7 @@ func checkData(data string) (exists bool, err error) {
 }
 
 // restrictDir creates dir if needed, and removes the group's and others' permissions from it, because its files
-// contain personal data, such as non-public pointers to people's vaults (DESIGN 5). It restricts each file too, since
+// contain personal data, such as non-public pointers to people's vaults. It restricts each file too, since
 // a file may be linked or copied elsewhere.
 func restrictDir(dir string) error {
 	if err := vfsutil.MakeDir(vfs.Default, dir); err != nil {

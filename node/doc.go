@@ -1,5 +1,5 @@
 // Package node wires up one node of a registry: the state on disk, Raft, the HTTP server, the listeners and periodic
-// maintenance (DESIGN 2). The rules for records are in package registry.
+// maintenance. The rules for records are in package registry.
 //
 // Start reading at Config, whose comments are the manual, and at Open and Run in node.go. The main files are:
 //

@@ -27,7 +27,7 @@ import (
 // servers) must have cosigned that checkpoint. The keys to trust (a proof.Trust) come from the root zone, which is the
 // signed list of all registries, or else from the operator's witnesses file.
 
-// selfCheck caches the results of the self-check (DESIGN 14). A failure becomes a warning in /readyz and dcann cluster
+// selfCheck caches the results of the self-check. A failure becomes a warning in /readyz and dcann cluster
 // status.
 type selfCheck struct {
 	proof   atomic.Pointer[checkedProof]

@@ -1,10 +1,9 @@
 // Package registry has the objects and rules of a DCANN registry: identifiers, operations, records,
-// statements, and the rules that decide which operations are allowed (DESIGN 3 to 6). It does no I/O and has
+// statements, and the rules that decide which operations are allowed. It does no I/O and has
 // no clock, goroutines or logging. So the leader, the other nodes, a verifier of bundles and a wallet can all
 // run the same code.
 //
-// DESIGN.md beside this file is the design of the whole registry. In every package of this module, (DESIGN 6)
-// in a comment means its section 6. FORMAT.md specifies every byte that is signed.
+// DESIGN.md beside this file is the design of the whole registry. FORMAT.md specifies every byte that is signed.
 //
 // A write passes through this package like this:
 //

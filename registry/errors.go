@@ -10,11 +10,11 @@ import (
 )
 
 // Kind says what went wrong. It is an error itself, so that callers can compare with errors.Is(err, kind). It
-// is also the code of a problem document, and so the same on both sides of the network (DESIGN 10). Package
+// is also the code of a problem document, and so the same on both sides of the network. Package
 // registry/wire has the table from kinds to HTTP statuses.
 type Kind = jws.Kind
 
-// The kinds of error (DESIGN 10).
+// The kinds of error.
 const (
 	Invalid      = jws.Invalid          // malformed, or breaks a rule that needs no state
 	Unauthorised = Kind("unauthorised") // the request does not prove who sends it

@@ -2,7 +2,7 @@ package registry
 
 import "fmt"
 
-// Home says in which country a record lives now (DESIGN 3). The rules ask nothing else about that. With a nil
+// Home says in which country a record lives now. The rules ask nothing else about that. With a nil
 // Home, each record lives in the country of its identifier, where it was born.
 type Home func(ID) Country
 

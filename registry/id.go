@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Country is an ISO 3166-1 alpha-2 code in lower case, user-assigned codes included (DESIGN 3).
+// Country is an ISO 3166-1 alpha-2 code in lower case, user-assigned codes included.
 type Country string
 
 // ParseCountry checks only the form: two letters a–z. It does not check whether the code exists. The error's
@@ -33,7 +33,7 @@ func (c Country) UserAssigned() bool {
 	return c >= "xa" && c <= "xz" && c != "xk"
 }
 
-// OpID is the name of a signed object: "b" and 55 characters of base32 (DESIGN 4). It is a hash of the
+// OpID is the name of a signed object: "b" and 55 characters of base32. It is a hash of the
 // signing input, without the signature. So a second valid signature over the same content gives the same
 // name.
 type OpID string
@@ -55,7 +55,7 @@ func (o OpID) Digest() [32]byte {
 // OpIDOf returns the name with this digest. It is the inverse of OpID.Digest.
 func OpIDOf(digest [32]byte) OpID { return OpID(jws.FormatName(digest)) }
 
-// ID is an identifier, did:dcann:<country>:<suffix>, always 69 characters (DESIGN 3). It stands for a person
+// ID is an identifier, did:dcann:<country>:<suffix>, always 69 characters. It stands for a person
 // or an organisation; the record says which.
 type ID string
 
@@ -101,7 +101,7 @@ func (id ID) Create() OpID {
 	return OpID(id[len(idPrefix)+3:])
 }
 
-// SubjectKey stands for a record, a strand or the policy in the log and the map (DESIGN 11).
+// SubjectKey stands for a record, a strand or the policy in the log and the map.
 type SubjectKey [32]byte
 
 // Subject returns the SHA-256 hash of the identifier. The journal names a passport only by this hash, so it
@@ -142,7 +142,7 @@ func (d Digest) Bytes() (sum [32]byte) {
 func DigestOf(sum [32]byte) Digest { return Digest(base64.RawURLEncoding.EncodeToString(sum[:])) }
 
 // Millis is registry time in milliseconds since 1970 UTC. All journal entries of one Raft entry have the same
-// time. Those of a later Raft entry have a later one (DESIGN 6, rule 5).
+// time. Those of a later Raft entry have a later one.
 type Millis int64
 
 // MillisOf converts t to registry time and drops fractions of a millisecond.

@@ -17,7 +17,7 @@ const (
 )
 
 // Keyring has all keys that the operations of an organisation have listed, without the operations that were
-// undone. It says which signatures count (DESIGN 6). The oldest key comes first. An id can occur more than once.
+// undone. It says which signatures count. The oldest key comes first. An id can occur more than once.
 type Keyring []KeySpan
 
 // KeySpan is a key under one id, with the time in which it signs.
@@ -149,7 +149,7 @@ func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == t })}
 }
 
-// Counts reports whether a key of the ring has signed a, and was entitled to when a was logged (DESIGN 6).
+// Counts reports whether a key of the ring has signed a, and was entitled to when a was logged.
 func (ring Keyring) Counts(a *Acceptance, logged Logged) bool {
 	latest := logged.Time
 	earliest := logged.Time

@@ -2,12 +2,12 @@ package registry
 
 import "time"
 
-// MaxStaleness is the limit for bounded reads (DESIGN 9): a node that has not heard from the leader for
+// MaxStaleness is the limit for bounded reads: a node that has not heard from the leader for
 // longer refuses them. Both the HTTP contract (registry/wire) and the Raft node (node/cluster) use it.
 const MaxStaleness = 5 * time.Second
 
 // Limits of the parts of a record (FORMAT.md, "Records"). They are part of the contract, not settings. A changed
-// limit is a changed rule, so it needs a new cluster version (DESIGN 8).
+// limit is a changed rule, so it needs a new cluster version.
 const (
 	MaxRotation  = 5
 	MaxKeys      = 16
@@ -20,7 +20,7 @@ const (
 	MaxURL       = 512 // bytes of an endpoint's URL
 )
 
-// Limits of signed texts, in bytes, checked before they are parsed (DESIGN 4).
+// Limits of signed texts, in bytes, checked before they are parsed.
 const (
 	MaxPayload   = 8 << 10  // decoded JWS payload of an operation
 	MaxOperation = 32 << 10 // whole SD-JWT of an operation, as sent

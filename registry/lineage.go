@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Status is the status of a record (DESIGN 12).
+// Status is the status of a record.
 type Status string
 
 // The statuses of a record.
@@ -17,7 +17,7 @@ const (
 	Active      Status = "active"
 	Deactivated Status = "deactivated"
 	Erased      Status = "erased"
-	Moved       Status = "moved" // closed by a country that it has left (DESIGN 14)
+	Moved       Status = "moved" // closed by a country that it has left
 )
 
 // Lineage is what the rules need to know of a record's history to judge its next operation. Its size does not
@@ -55,7 +55,7 @@ type EffectiveOperation struct {
 	Seq    uint64
 	Time   Millis // registry time
 	Signer jws.Multikey
-	Base   uint64 // seq of the operation that carries the base, the record before this one (DESIGN 6)
+	Base   uint64 // seq of the operation that carries the base, the record before this one
 	Strong bool   // signed by the first key of the base, so no key outranks it
 
 	// First is the first key of the base; it is empty if Strong. Once First has signed an operation above
@@ -100,7 +100,7 @@ func (v Verified) Next() Lineage { return v.next }
 // Undone returns the operations that a recover took off the stack, oldest first.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
-// Check judges op against the lineage l of its record, in the order of DESIGN 6 from status 421 on. l is nil
+// Check judges op against the lineage l of its record, in the order of registry/DESIGN.md from status 421 on. l is nil
 // if there is no such record. ParseOperation has checked the form before. The caller must also look for op
 // among the known operations (status 200), after CheckHome and before Check. Check does no I/O except through
 // env.
@@ -258,7 +258,7 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 }
 
 // undoable returns a copy of the part of the stack inside the recovery window. An operation exactly as old as
-// the window is still inside (DESIGN 6, rule 3).
+// the window is still inside.
 func (l *Lineage) undoable(env Env) []EffectiveOperation {
 	from := slices.IndexFunc(l.Stack, func(s EffectiveOperation) bool { return env.Now <= s.Time.Add(env.Policy.Window()) })
 	if from < 0 {
@@ -268,7 +268,7 @@ func (l *Lineage) undoable(env Env) []EffectiveOperation {
 }
 
 // takeOff splits the stack at op.Undo. It checks whether op's signer outranks the signer of every operation
-// that op takes off, by the rotation of op.Undo's base (DESIGN 6, rule 3).
+// that op takes off, by the rotation of op.Undo's base.
 func takeOff(stack []EffectiveOperation, op *Operation, env Env) (rest, undone []EffectiveOperation, base *Record, err error) {
 	at := slices.IndexFunc(stack, func(s EffectiveOperation) bool { return s.Op == op.Undo })
 	if at < 0 {
@@ -297,7 +297,7 @@ func takeOff(stack []EffectiveOperation, op *Operation, env Env) (rest, undone [
 	return rest, undone, base, nil
 }
 
-// checkErase checks whether a record may be erased (DESIGN 6, rule 4).
+// checkErase checks whether a record may be erased.
 func (l *Lineage) checkErase(op *Operation, env Env) error {
 	final := l.Updated.Add(env.Policy.Window())
 	switch {
@@ -316,7 +316,7 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 }
 
 // FinalAt returns the time until which a stronger key can still undo operations of the record. ok is false if
-// there is nothing to undo (DESIGN 6, rule 6). At exactly this millisecond undoing is still possible. The
+// there is nothing to undo. At exactly this millisecond undoing is still possible. The
 // time may be past: callers compare it with their clock, and do not show a past one.
 func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 	for s := range l.outranked() {
@@ -326,7 +326,7 @@ func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 }
 
 // Undoable returns the operations that some key can still undo at now, oldest first. Whoever undoes one may
-// bring back the record at its Base (DESIGN 6).
+// bring back the record at its Base.
 func (l *Lineage) Undoable(now Millis, window time.Duration) (some []EffectiveOperation) {
 	for s := range l.outranked() {
 		if now <= s.Time.Add(window) {
@@ -401,7 +401,7 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	return nil
 }
 
-// checkRetired checks the times of retired keys (DESIGN 7). Such a time is not in the future, and does not
+// checkRetired checks the times of retired keys. Such a time is not in the future, and does not
 // change while the key is listed. before is the base record, and nil for a create. For a recover, it is the
 // record below the operations that it undoes. Otherwise a thief could retire the holder's keys for good.
 func (r *Record) checkRetired(before *Record, now Millis) error {
@@ -427,7 +427,7 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 }
 
 // checkIat compares iat with clock, the leader's clock, or with now if clock is 0. now is registry time. If a
-// leader's clock was once ahead, registry time may stay ahead for a long time (DESIGN 6, rule 5).
+// leader's clock was once ahead, registry time may stay ahead for a long time.
 func checkIat(iat int64, clock, now Millis, p *Policy) error {
 	if clock == 0 {
 		clock = now

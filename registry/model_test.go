@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// model is a second, very simple implementation of the rules in DESIGN 6. It keeps all operations of all
+// model is a second, very simple implementation of the rules in registry/DESIGN.md. It keeps all operations of all
 // records for ever, and computes everything else from them each time. It gets the contents of operations, not
 // their bytes.
 type model struct {
@@ -15,7 +15,7 @@ type model struct {
 
 type modelRecord struct {
 	accepted []*modelOp
-	stack    []*modelOp // the operations that stand (DESIGN 6), the create first
+	stack    []*modelOp // the operations that stand, the create first
 	erased   bool
 	held     map[Digest]string // strand ids of the disclosures held
 }
@@ -27,7 +27,7 @@ type modelOp struct {
 	forged bool
 	sent   map[Digest]string // strand ids of its disclosures
 	time   Millis
-	base   *modelOp // the operation that carries the base (DESIGN 6); nil for a create
+	base   *modelOp // the operation that carries the base; nil for a create
 
 	refunded   bool // it was undone, and no longer counts towards the quotas
 	gaveRefund bool // it is a recover that has refunded quota
@@ -65,7 +65,7 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 	return ""
 }
 
-// validate makes the checks in the order of DESIGN 6, for an operation that was not accepted before. It returns
+// validate makes the checks in the order of registry/DESIGN.md, for an operation that was not accepted before. It returns
 // the kind of the refusal, or "".
 func (m *model) validate(r *modelRecord, op *modelOp, now Millis) Kind {
 	switch {

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A passport moves to another country in three steps (DESIGN 14). Its holder signs a transfer, which a
+// A passport moves to another country in three steps. Its holder signs a transfer, which a
 // stronger key can undo. When the recovery window is over, the donor closes the passport. The holder then
 // brings the proof of that to the recipient, with an Arrival. Between the last two steps nobody can change
 // it.

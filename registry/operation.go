@@ -14,7 +14,7 @@ import (
 // Act says what an operation does.
 type Act string
 
-// The acts (DESIGN 5).
+// The acts.
 const (
 	Create     Act = "create"
 	Update     Act = "update"
@@ -41,7 +41,7 @@ type Content struct {
 	Record  *Record
 }
 
-// Operation is an operation of the right form (DESIGN 4, 5). Lineage.Check decides whether its signer is
+// Operation is an operation of the right form. Lineage.Check decides whether its signer is
 // entitled to it. It is immutable and safe for concurrent use.
 type Operation struct {
 	Content
@@ -56,7 +56,7 @@ type Operation struct {
 // ParseOperation checks the size, form and signature of an SD-JWT <JWS>~<disclosure>~…~ (RFC 9901). This is
 // the expensive part of a write, so call it before taking any lock. It does no I/O.
 //
-// A bad signature is not an error of ParseOperation. In the order of DESIGN 6 other refusals come first, so
+// A bad signature is not an error of ParseOperation. In the order of registry/DESIGN.md other refusals come first, so
 // Lineage.Check reports it later. The error's kind is TooLarge or Invalid.
 func ParseOperation(raw []byte) (*Operation, error) { return parseOperation(raw, parseMultikey) }
 

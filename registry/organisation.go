@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// OrgStatus is the standing of an organisation in a registry (DESIGN 6).
+// OrgStatus is the standing of an organisation in a registry.
 type OrgStatus string
 
 // A new organisation is pending until a status makes it active. It is pending again while its identity is
@@ -54,7 +54,7 @@ type StatusEnv struct {
 	Named func(OpID) (seq uint64, r *Record, err error)
 }
 
-// Check judges s in the order of DESIGN 6 and returns the accreditation after it. The caller must look for s
+// Check judges s in the order of registry/DESIGN.md and returns the accreditation after it. The caller must look for s
 // among the known statements first. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden,
 // BadSignature or Invalid. Another error of env.Named is returned as it is.
 func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, error) {
@@ -121,7 +121,7 @@ func conflict(l *Lineage, format string, args ...any) error {
 	return &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Withheld is the reason why the endpoints of a strand are not shown. It is empty if they are (DESIGN 6).
+// Withheld is the reason why the endpoints of a strand are not shown. It is empty if they are.
 type Withheld string
 
 // The reasons to withhold endpoints.

@@ -18,7 +18,7 @@ type Policy struct {
 	Country        Country        `json:"country"`
 	Accreditation  []jws.Multikey `json:"accreditation"`         // 1–5 keys for statuses and next policy
 	Service        []jws.Multikey `json:"service,omitempty"`     // see Restricts
-	Checkpoint     []string       `json:"checkpoint,omitempty"`  // note verifier keys of the log (DESIGN 11)
+	Checkpoint     []string       `json:"checkpoint,omitempty"`  // note verifier keys of the log
 	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h; less only on test networks
 	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // limit for iat against the leader's clock
 	PerHour        int            `json:"operationsPerHour"`     // quotas for one record
@@ -27,7 +27,7 @@ type Policy struct {
 	Iat            int64          `json:"iat"`
 }
 
-// The default values of a policy (DESIGN 6).
+// The default values of a policy.
 const (
 	DefaultRecoveryWindow = 72 * time.Hour
 	DefaultClockSkew      = 10 * time.Minute
@@ -114,8 +114,8 @@ func (p *SignedPolicy) Check(current *Policy) error {
 	return p.signature
 }
 
-// CheckSuccession is Check for the first policy of a new operator, who has the registry from the board
-// (DESIGN 14). Its signer need not be in current, but must be in p. The caller checks that the board has
+// CheckSuccession is Check for the first policy of a new operator, who has the registry from the board.
+// Its signer need not be in current, but must be in p. The caller checks that the board has
 // named the signer.
 func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 	given := *current

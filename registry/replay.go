@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Replay is the history of one record. It judges signed objects one after the other by the rules of DESIGN 6.
+// Replay is the history of one record. It judges signed objects one after the other by the rules of registry/DESIGN.md.
 // With it, a wallet verifies what a registry says before it signs the next operation, and predicts the
 // answer. Verifiers replay bundles in it, and tests compare the replicated state with it.
 //
@@ -109,7 +109,7 @@ func (r *Replay) Parse(raw []byte) (*Operation, error) {
 	})
 }
 
-// Apply judges op in the order of DESIGN 6 and appends it. now is the registry time of the entry, which must
+// Apply judges op in the order of registry/DESIGN.md and appends it. now is the registry time of the entry, which must
 // never fall from call to call. After an error nothing has changed. The error's kind is one that
 // Lineage.Check lists.
 func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
@@ -162,7 +162,7 @@ func (r *Replay) append(v Verified) Outcome {
 	r.lineage = &next
 	o := Outcome{ID: op.ID, Name: op.Name, Seq: op.Seq, Time: next.Updated}
 
-	if op.Act == Erase { // DESIGN 6, rule 4: only a tombstone and the name of the erase stay
+	if op.Act == Erase { // only a tombstone and the name of the erase stay
 		*r = Replay{home: r.home, policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o},
 			keys: r.keys}
 		return o
@@ -184,7 +184,7 @@ func (r *Replay) append(v Verified) Outcome {
 }
 
 // heldAt returns the disclosures that are still needed at now: by the record in force, or by a record that a
-// recover could bring back (DESIGN 5).
+// recover could bring back.
 func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 	held := make(map[Digest]Disclosure)
 	refers := func(seq uint64) {

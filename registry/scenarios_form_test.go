@@ -51,7 +51,7 @@ func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 
 // An expected error text of "" matches any message. The scene's clock starts at the iat 1794900000.
 var jsonScenarios = map[string]scenario{
-	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth (DESIGN 4)", func(s *scene) {
+	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "duplicate member",
 			`{"v":1,`, `{"v":1,"v":1,`,
 			`"kind":"passport",`, `"kind":"passport","kind":"passport",`,
@@ -63,7 +63,7 @@ var jsonScenarios = map[string]scenario{
 			`","path":"p","visibility":"granted"}]`))
 		s.wantRefused(Invalid, "duplicate member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
-	"invalid_json_unknown_member": {"JSON is strict: no unknown members (DESIGN 4)", func(s *scene) {
+	"invalid_json_unknown_member": {"JSON is strict: no unknown members", func(s *scene) {
 		r := passport(s, "a")
 		r.Strands = decoys(1)
 		s.wantEditsInvalid(r, "unknown member",
@@ -78,7 +78,7 @@ var jsonScenarios = map[string]scenario{
 			`","path":"p","visibility":"granted","x":1}]`))
 		s.wantRefused(Invalid, "unknown member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
-	"invalid_json_case_folded_member": {"JSON is strict: a member is not another one in capitals (DESIGN 4)", func(s *scene) {
+	"invalid_json_case_folded_member": {"JSON is strict: a member is not another one in capitals", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "unknown member",
 			`"act":`, `"Act":`,
 			`"kind":`, `"KIND":`,
@@ -86,7 +86,7 @@ var jsonScenarios = map[string]scenario{
 		)
 		s.wantEditsInvalid(passport(s, "a"), "", `"act":"create"`, `"act":"create","ACT":"update"`)
 	}},
-	"invalid_json_null": {"JSON is strict: what is absent is left out, never null (DESIGN 4)", func(s *scene) {
+	"invalid_json_null": {"JSON is strict: what is absent is left out, never null", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "null",
 			`"v":1,`, `"v":1,"undo":null,`,
 			`"kind":"passport",`, `"kind":"passport","name":null,`,
@@ -96,7 +96,7 @@ var jsonScenarios = map[string]scenario{
 			`"strands":[]`, `"strands":null`,
 		)
 	}},
-	"invalid_json_number": {"integers are written as integers (DESIGN 4)", func(s *scene) {
+	"invalid_json_number": {"integers are written as integers", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "",
 			`"v":1`, `"v":1.0`,
 			`"seq":0`, `"seq":0.0`,
@@ -111,7 +111,7 @@ var jsonScenarios = map[string]scenario{
 			`"iat":1794900000`, `"iat":01794900000`,
 		)
 	}},
-	"invalid_json_trailing_data": {"nothing follows a JSON text, and an operation ends in ~ (DESIGN 4, 5)", func(s *scene) {
+	"invalid_json_trailing_data": {"nothing follows a JSON text, and an operation ends in ~", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "",
 			`"strands":[]}}`, `"strands":[]}}{}`,
 			`"strands":[]}}`, `"strands":[]}}]`,
@@ -129,7 +129,7 @@ var jsonScenarios = map[string]scenario{
 		s.wantTextRefused(Invalid, "", s.signText("a", "", "[]"))
 		s.wantTextRefused(Invalid, "", s.signText("a", "", "\xff"))
 	}},
-	"invalid_base64url": {"base64url has one spelling: no padding, no other alphabet, no stray bits (DESIGN 4)", func(s *scene) {
+	"invalid_base64url": {"base64url has one spelling: no padding, no other alphabet, no stray bits", func(s *scene) {
 		d := disclosure(s, strand("x", Granted))
 		good := string(s.sign("a", s.draft(Create, passport(s, "a", d)), d))
 		parts := strings.FieldsFunc(good, func(c rune) bool { return c == '.' || c == '~' })
@@ -146,7 +146,7 @@ var jsonScenarios = map[string]scenario{
 			}
 		}
 	}},
-	"invalid_members_of_act": {"every act has its own members, and no others (DESIGN 5)", func(s *scene) {
+	"invalid_members_of_act": {"every act has its own members, and no others", func(s *scene) {
 		create := s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := `"id":"` + string(s.id) + `",`
 		op := `"` + string(create.Name) + `"`
@@ -196,14 +196,14 @@ var jsonScenarios = map[string]scenario{
 			s.wantTextRefused(Invalid, "payload.", s.signEdited("a", content, c.part, c.by))
 		}
 	}},
-	"invalid_transfer": {"a transfer names a country (DESIGN 5)", func(s *scene) {
+	"invalid_transfer": {"a transfer names a country", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.wantTextRefused(Invalid, "payload.to",
 			s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
 		s.wantTextRefused(Invalid, "payload.to",
 			s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
 	}},
-	"invalid_identifier": {"an identifier has one spelling (DESIGN 3)", func(s *scene) {
+	"invalid_identifier": {"an identifier has one spelling", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := string(s.id)
 
@@ -299,13 +299,13 @@ func badKeys(s *scene) map[string]string {
 }
 
 var signatureScenarios = map[string]scenario{
-	"valid_both_algorithms": {"Ed25519 and P-256 sign alike (DESIGN 4)", func(s *scene) {
+	"valid_both_algorithms": {"Ed25519 and P-256 sign alike", func(s *scene) {
 		s.mustApply("p256-a", s.draft(Create, passport(s, "p256-a b p256-c")))
 		s.mustApply("b", s.draft(Update, passport(s, "p256-a b p256-c")))
 		op := s.mustApply("p256-c", s.draft(Update, passport(s, "p256-a b")))
 		s.mustApply("p256-a", s.draftRecover(op, passport(s, "p256-a b")))
 	}},
-	"invalid_key": {"keys are canonical points of the prime-order subgroup, or compressed points of P-256 (DESIGN 4)", func(s *scene) {
+	"invalid_key": {"keys are canonical points of the prime-order subgroup, or compressed points of P-256", func(s *scene) {
 		good := key(s, "a").multikey()
 		for name, bad := range sorted(badKeys(s)) {
 			s.wantTextRefused(Invalid, "", s.signEdited("a", s.draft(Create, passport(s, "a b")), string(key(s, "b").multikey()), bad))
@@ -320,7 +320,7 @@ var signatureScenarios = map[string]scenario{
 			}
 		}
 	}},
-	"invalid_small_order_signature": {"a key of small order signs anything: no such key is one (DESIGN 4)", func(s *scene) {
+	"invalid_small_order_signature": {"a key of small order signs anything: no such key is one", func(s *scene) {
 		// With A of order 1, R = identity and S = 0 satisfy the equation for every message.
 		identity := append([]byte{1}, make([]byte, 31)...)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, ed25519Multikey(identity), TypOperation)
@@ -329,7 +329,7 @@ var signatureScenarios = map[string]scenario{
 		sig := append(identity, make([]byte, 32)...)
 		s.wantTextRefused(Invalid, "order", AppendOperation(nil, jws.FromParts([]byte(header), []byte(payload), sig), nil))
 	}},
-	"invalid_signature": {"the signature fits the signing input and the key (DESIGN 4)", func(s *scene) {
+	"invalid_signature": {"the signature fits the signing input and the key", func(s *scene) {
 		good := s.sign("a", s.draft(Create, passport(s, "a")))
 		msg := must(ParseOperation(good))(s).Message()
 		header, payload, sig := msg.Parts()
@@ -348,7 +348,7 @@ var signatureScenarios = map[string]scenario{
 		s.wantTextRefused(Invalid, "", AppendOperation(nil, jws.FromParts(header, payload, sig[:63]), nil))
 		s.wantTextRefused(Invalid, "", AppendOperation(nil, jws.FromParts(header, payload, append(bytes.Clone(sig), 0)), nil))
 	}},
-	"invalid_p256_signature": {"P-256 signatures are raw r‖s with the lower s (DESIGN 4)", func(s *scene) {
+	"invalid_p256_signature": {"P-256 signatures are raw r‖s with the lower s", func(s *scene) {
 		k := key(s, "p256-a")
 		header := fmt.Sprintf(`{"alg":"ES256","kid":"%s","typ":"%s"}`, k.multikey(), TypOperation)
 		payload := must(s.draft(Create, passport(s, "p256-a")).encode())(s)
@@ -374,7 +374,7 @@ var signatureScenarios = map[string]scenario{
 		s.wantTextRefused(BadSignature, "", with(rawSignature(low, r)))
 		s.submitText(with(rawSignature(r, low)), false, "", "") // the valid form is accepted
 	}},
-	"invalid_algorithm": {"the key fixes the algorithm; a header never chooses (DESIGN 4)", func(s *scene) {
+	"invalid_algorithm": {"the key fixes the algorithm; a header never chooses", func(s *scene) {
 		payload := string(must(s.draft(Create, passport(s, "a")).encode())(s))
 		for _, alg := range []string{"EdDSA", "none", "HS256", "ES384", "ed25519", "ES256K", ""} {
 			header := fmt.Sprintf(`{"alg":"%s","kid":"%s","typ":"%s"}`, alg, key(s, "a").multikey(), TypOperation)
@@ -387,7 +387,7 @@ var signatureScenarios = map[string]scenario{
 		payload = string(must(s.draft(Create, passport(s, "p256-a")).encode())(s))
 		s.wantTextRefused(BadSignature, "alg", s.signText("p256-a", header, payload))
 	}},
-	"invalid_header": {"a header has exactly alg, kid and typ (DESIGN 4)", func(s *scene) {
+	"invalid_header": {"a header has exactly alg, kid and typ", func(s *scene) {
 		payload := string(must(s.draft(Create, passport(s, "a")).encode())(s))
 		good := fmt.Sprintf(`"alg":"Ed25519","kid":"%s","typ":"%s"`, key(s, "a").multikey(), TypOperation)
 		for _, extra := range []string{
@@ -431,7 +431,7 @@ func plusOrder(sig []byte) []byte {
 }
 
 var sizeScenarios = map[string]scenario{
-	"invalid_too_large": {"an operation has at most 32 KiB, its payload 8 KiB: 413 before anything is parsed (DESIGN 5, 6)", func(s *scene) {
+	"invalid_too_large": {"an operation has at most 32 KiB, its payload 8 KiB: 413 before anything is parsed", func(s *scene) {
 		s.wantTextRefused(TooLarge, "32768", bytes.Repeat([]byte("~"), MaxOperation+1))
 		good := s.sign("a", s.draft(Create, passport(s, "a")))
 		s.wantTextRefused(TooLarge, "32768", append(good, bytes.Repeat([]byte("A"), MaxOperation)...))
@@ -441,16 +441,16 @@ var sizeScenarios = map[string]scenario{
 		s.wantTextRefused(TooLarge, "8192", []byte("x."+strings.Repeat("!", 12_000)+".x"))
 		s.wantTextRefused(TooLarge, "8192", []byte("."+strings.Repeat("=", 12_000)))
 	}},
-	"valid_largest_payload": {"a payload of exactly 8 KiB passes (DESIGN 5)", func(s *scene) {
+	"valid_largest_payload": {"a payload of exactly 8 KiB passes", func(s *scene) {
 		n := MaxPayload - len(must(s.draft(Create, passport(s, "a")).encode())(s))
 		s.submitText(s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`), false, "", "")
 	}},
-	"invalid_payload_one_byte_over": {"a payload of 8 KiB and one byte does not pass (DESIGN 5)", func(s *scene) {
+	"invalid_payload_one_byte_over": {"a payload of 8 KiB and one byte does not pass", func(s *scene) {
 		n := MaxPayload + 1 - len(must(s.draft(Create, passport(s, "a")).encode())(s))
 		s.wantTextRefused(TooLarge, "8193",
 			s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`))
 	}},
-	"invalid_misdirected": {"another country's identifiers are refused with the country to ask (DESIGN 6)", func(s *scene) {
+	"invalid_misdirected": {"another country's identifiers are refused with the country to ask", func(s *scene) {
 		content := s.draft(Create, passport(s, "a"))
 		content.Country = "de"
 		s.wantRefused(Misdirected, "country de", "a", content)

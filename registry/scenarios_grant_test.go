@@ -43,7 +43,7 @@ func atVersion7(run func(*scene)) func(*scene) {
 // In Bounds, Life and Retention are days, written like "P90D". Frequency{4, 30} is 4 times in 30 days, written "4/P30D".
 // wantEditsInvalid takes a part of the expected error, and then pairs of a text in the payload and its replacement.
 var grantScenarios = map[string]scenario{
-	"valid_bounds": {"a use may have a longest life, a frequency and a retention (DESIGN 5)", atVersion7(func(s *scene) {
+	"valid_bounds": {"a use may have a longest life, a frequency and a retention", atVersion7(func(s *scene) {
 		for _, b := range []Bounds{
 			{Life: 397, Frequency: Frequency{4, 30}, Retention: 90},
 			{Life: 1},
@@ -54,7 +54,7 @@ var grantScenarios = map[string]scenario{
 			s.mustApply("a", s.draft(Create, shop(s, use(nil, biometric), use(&b, purchases))))
 		}
 	})},
-	"invalid_bounds": {"bounds have one spelling, and max is not empty (DESIGN 5)", atVersion7(func(s *scene) {
+	"invalid_bounds": {"bounds have one spelling, and max is not empty", atVersion7(func(s *scene) {
 		r := shop(s, use(&Bounds{Life: 90, Frequency: Frequency{4, 30}}, purchases))
 		for _, bad := range []string{"", "P0D", "P090D", "P+90D", "P-1D", "P36501D", "p90d", "90",
 			"P3M", "PT90D", "P1.5D", " P90D", "P90DT"} {
@@ -75,7 +75,7 @@ var grantScenarios = map[string]scenario{
 		s.wantEditsInvalid(r, "max is empty", `"life":"P90D","frequency":"4/P30D"`, ``)
 	})},
 	"valid_accredited_uses": {
-		"a use is accredited while it stands in the record in force and in the one that the status names (DESIGN 6)",
+		"a use is accredited while it stands in the record in force and in the one that the status names",
 		atVersion7(func(s *scene) {
 			old := use(&Bounds{Life: 90}, purchases, biometric)
 			added := use(nil, purchases)
@@ -120,7 +120,7 @@ var grantScenarios = map[string]scenario{
 				s.wantAccreditedUses()
 			}
 		})},
-	"valid_localhost": {"a test country has domains and endpoints on localhost (DESIGN 5)", atVersion7(func(s *scene) {
+	"valid_localhost": {"a test country has domains and endpoints on localhost", atVersion7(func(s *scene) {
 		s.setCountry("xz")
 		r := organisation(s, "a", "Vault")
 		r.Domain = "localhost:1"
@@ -130,7 +130,7 @@ var grantScenarios = map[string]scenario{
 			Endpoint{protocol, "http://localhost:65535/a/b/"})
 		s.mustApply("a", s.draft(Update, r))
 	})},
-	"invalid_localhost": {"http is only for localhost with a port (DESIGN 5)", atVersion7(func(s *scene) {
+	"invalid_localhost": {"http is only for localhost with a port", atVersion7(func(s *scene) {
 		s.setCountry("xz")
 		for _, host := range []string{
 			"localhost", "localhost:", "localhost:0", "localhost:80", "localhost:443", "localhost:08080", "localhost:65536",
@@ -145,7 +145,7 @@ var grantScenarios = map[string]scenario{
 			s.wantRefused(Invalid, "record.domain", "a", s.draft(Create, r))
 		}
 	})},
-	"invalid_localhost_country": {"other countries have no localhost (DESIGN 5)", atVersion7(func(s *scene) {
+	"invalid_localhost_country": {"other countries have no localhost", atVersion7(func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		for _, act := range []Act{Create, Update} {
 			r := organisation(s, "a", "Vault")

@@ -13,7 +13,7 @@ import (
 // The scene's clock begins at start, counts milliseconds, and advances by a second with each accepted operation. The
 // create counts towards the quotas. file.Level = 7 marks a rule that holds only from cluster version 7 on.
 var quotaScenarios = map[string]scenario{
-	"invalid_quota_hour": {"10 operations an hour; a recover still passes (DESIGN 6, rule 7)", func(s *scene) {
+	"invalid_quota_hour": {"10 operations an hour; a recover still passes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		var op *Operation
 		for range 9 {
@@ -29,7 +29,7 @@ var quotaScenarios = map[string]scenario{
 		s.now = start.Add(time.Hour)
 		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
 	}},
-	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself (DESIGN 6, rule 7)", func(s *scene) {
+	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself", func(s *scene) {
 		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "c d")))
@@ -47,7 +47,7 @@ var quotaScenarios = map[string]scenario{
 		}
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a")))
 	}},
-	"invalid_quota_refunds": {"six recovers a day give quota back, so a history cannot grow without end (DESIGN 6, rule 7)", func(s *scene) {
+	"invalid_quota_refunds": {"six recovers a day give quota back, so a history cannot grow without end", func(s *scene) {
 		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
@@ -64,7 +64,7 @@ var quotaScenarios = map[string]scenario{
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
 		s.wantRetryAfter(12 * time.Second) // until the first update that counts is an hour old
 	}},
-	"invalid_quota_day": {"30 operations a day (DESIGN 6, rule 7)", func(s *scene) {
+	"invalid_quota_day": {"30 operations a day", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		for i := range 29 {
 			// Nine updates an hour stay below the hourly quota.
@@ -83,7 +83,7 @@ var quotaScenarios = map[string]scenario{
 		s.now++
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 	}},
-	"invalid_quota_deactivations": {"3 deactivations a day, undone ones too (DESIGN 6, rule 7)", func(s *scene) {
+	"invalid_quota_deactivations": {"3 deactivations a day, undone ones too", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		for range 3 {
 			deactivation := s.mustApply("b", s.draft(Deactivate, nil))
@@ -93,7 +93,7 @@ var quotaScenarios = map[string]scenario{
 		s.wantRetryAfter(24*time.Hour - 6*time.Second) // the first deactivation was 6 operations ago
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 	}},
-	"invalid_quota_longest_wait": {"the wait told is the longest of those due (DESIGN 6, rule 7)", func(s *scene) {
+	"invalid_quota_longest_wait": {"the wait told is the longest of those due", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 
 		// With the create, these are 30 operations in a day, and 10 of them are in the last hour.
@@ -117,7 +117,7 @@ func (s *scene) wantRetryAfter(want time.Duration) {
 	}
 }
 
-// In each of these scenarios, two or more things are wrong. The error must be the one that DESIGN 6 names
+// In each of these scenarios, two or more things are wrong. The error must be the one that registry/DESIGN.md names
 // first.
 // The numbers are HTTP statuses. signBadly makes the signature invalid, and shiftIat(-9999) makes the operation too old.
 var orderScenarios = map[string]scenario{

@@ -53,7 +53,7 @@ func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(
 // passport returns a record with the listed key grant-1, and organisation a provider with one endpoint. wantEditsInvalid
 // takes a part of the expected error ("" for any), and then pairs of a text in the payload and its replacement.
 var recordScenarios = map[string]scenario{
-	"invalid_record_keys": {"1 to 5 rotation keys, at most 16 others, no key and no id twice, uses as the kind has them (DESIGN 5)", func(s *scene) {
+	"invalid_record_keys": {"1 to 5 rotation keys, at most 16 others, no key and no id twice, uses as the kind has them", func(s *scene) {
 		k := func(id, name string, uses ...Use) Key {
 			return Key{ID: id, Key: key(s, name).multikey(), Use: uses}
 		}
@@ -90,7 +90,7 @@ var recordScenarios = map[string]scenario{
 			"record.strands[0]: 32 bytes padded": func(r *Record) { r.Strands = []Digest{decoys(1)[0][:42] + "="} },
 		})
 	}},
-	"invalid_record_members": {"a record has the members of its kind, all that are needed and no others (DESIGN 5)", func(s *scene) {
+	"invalid_record_members": {"a record has the members of its kind, all that are needed and no others", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "record",
 			`"strands":[]`, `"strands":[],"name":"x"`,
 			`"strands":[]`, `"strands":[],"lei":"x"`,
@@ -120,14 +120,14 @@ var recordScenarios = map[string]scenario{
 			`"protocol":"`+protocol+`",`, ``,
 		)
 	}},
-	"invalid_digest_order": {"digests rise strictly, by the bytes of their text (DESIGN 5)", func(s *scene) {
+	"invalid_digest_order": {"digests rise strictly, by the bytes of their text", func(s *scene) {
 		r := passport(s, "a")
 		r.Strands = decoys(2)
 		slices.Sort(r.Strands)
 		low, high := string(r.Strands[0]), string(r.Strands[1])
 		s.wantEditsInvalid(r, "rise strictly", `{"...":"`+low+`"},{"...":"`+high+`"}`, `{"...":"`+high+`"},{"...":"`+low+`"}`)
 	}},
-	"invalid_organisation": {"what an organisation says of itself has its form (DESIGN 5)", func(s *scene) {
+	"invalid_organisation": {"what an organisation says of itself has its form", func(s *scene) {
 		s.wantRecordsInvalid(func() *Record { return organisation(s, "a", "Vault") }, map[string]func(*Record){
 			"record.lei: wrong check digits":     func(r *Record) { r.LEI = "529900T8BM49AURSDO56" },
 			"record.lei: transposed":             func(r *Record) { r.LEI = "529900T8MB49AURSDO55" },
@@ -173,14 +173,14 @@ var recordScenarios = map[string]scenario{
 			},
 		})
 	}},
-	"invalid_endpoint": {"endpoints are https, without userinfo, query or fragment, end in / and have one spelling (DESIGN 5)", func(s *scene) {
+	"invalid_endpoint": {"endpoints are https, without userinfo, query or fragment, end in / and have one spelling", func(s *scene) {
 		for _, bad := range badEndpoints {
 			r := organisation(s, "a", "Vault")
 			r.Endpoints[0].URL = bad
 			s.wantRefused(Invalid, "record.endpoints[0].url", "a", s.draft(Create, r))
 		}
 	}},
-	"valid_endpoints": {"endpoints with a port, a path, an address (DESIGN 5)", func(s *scene) {
+	"valid_endpoints": {"endpoints with a port, a path, an address", func(s *scene) {
 		for i := 0; i < len(goodEndpoints); i += 4 {
 			r := organisation(s, "a", "Vault")
 			r.Endpoints = nil
@@ -190,7 +190,7 @@ var recordScenarios = map[string]scenario{
 			s.mustApply("a", s.draft(Create, r))
 		}
 	}},
-	"valid_organisations": {"what a role does not need is optional (DESIGN 5)", func(s *scene) {
+	"valid_organisations": {"what a role does not need is optional", func(s *scene) {
 		r := organisation(s, "a", "Cadastre de Paris — 登記 ")
 		r.Name = strings.TrimSpace(r.Name)
 		r.Roles = []Role{RoleAttestor}
@@ -205,13 +205,13 @@ var recordScenarios = map[string]scenario{
 		r.Uses = nil
 		s.mustApply("a", s.draft(Update, r))
 	}},
-	"invalid_kind_change": {"kind never changes (DESIGN 5)", func(s *scene) {
+	"invalid_kind_change": {"kind never changes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.wantRefused(Invalid, "record.kind", "a", s.draft(Update, organisation(s, "a b", "Vault")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.wantRefused(Invalid, "record.kind", "a", s.draftRecover(theft, organisation(s, "a b", "Vault")))
 	}},
-	"invalid_retired_changed": {"retired is never foretold, changed or taken away while the key is listed (DESIGN 7)", func(s *scene) {
+	"invalid_retired_changed": {"retired is never foretold, changed or taken away while the key is listed", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		r := passport(s, "a b")
 		r.Keys[0].Retired = new(s.now.Unix())
@@ -225,7 +225,7 @@ var recordScenarios = map[string]scenario{
 			s.wantRefused(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
 		}
 	}},
-	"valid_retired": {"a key is retired, stays so, and may leave the list (DESIGN 7)", func(s *scene) {
+	"valid_retired": {"a key is retired, stays so, and may leave the list", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		r := passport(s, "a")
 		r.Keys[0].Retired = new(s.now.Unix())
@@ -233,7 +233,7 @@ var recordScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Update, r))
 		s.mustApply("a", s.draft(Update, &Record{Kind: Passport, Rotation: r.Rotation}))
 	}},
-	"valid_retirement_undone": {"what a thief retired, a recover lists again: the undone record never stood (DESIGN 6)", func(s *scene) {
+	"valid_retirement_undone": {"what a thief retired, a recover lists again: the undone record never stood", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		r := passport(s, "a b")
 		r.Keys[0].Retired = new(s.now.Unix())
@@ -296,7 +296,7 @@ func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 // A record lists only digests of its strands. The disclosures, which have the contents, are sent beside the operation:
 // they are the last arguments of mustApply and wantRefused. A decoy is a digest without a disclosure.
 var strandScenarios = map[string]scenario{
-	"invalid_strand_path": {"a path has 1 to 4 segments, never . or .. (DESIGN 5)", func(s *scene) {
+	"invalid_strand_path": {"a path has 1 to 4 segments, never . or ..", func(s *scene) {
 		changes := make(map[string]func(*Strand))
 		for _, bad := range []string{
 			"", "/", ".", "..", "../x", "a/..", "a/../b", "a/./b", "/a", "a/", "a//b", "a/b/c/d/e", "a b", "é",
@@ -306,7 +306,7 @@ var strandScenarios = map[string]scenario{
 		}
 		s.wantStrandsInvalid(changes)
 	}},
-	"valid_strand_paths": {"paths at their limits (DESIGN 5)", func(s *scene) {
+	"valid_strand_paths": {"paths at their limits", func(s *scene) {
 		var ds []Disclosure
 		for i, path := range []string{"a", "a/b/c/d", "...", "~._-", strings.Repeat("a", 64), "A-Z.0/..x"} {
 			st := strand(fmt.Sprintf("s%d", i), Granted)
@@ -315,7 +315,7 @@ var strandScenarios = map[string]scenario{
 		}
 		s.mustApply("a", s.draft(Create, passport(s, "a", ds...)), ds...)
 	}},
-	"invalid_strand": {"a strand's parts have their form; classes are terms of the bundled vocabulary (DESIGN 5)", func(s *scene) {
+	"invalid_strand": {"a strand's parts have their form; classes are terms of the bundled vocabulary", func(s *scene) {
 		s.wantStrandsInvalid(map[string]func(*Strand){
 			"strand.id: empty":               func(st *Strand) { st.ID = "" },
 			"strand.id: capital":             func(st *Strand) { st.ID = "X" },
@@ -349,14 +349,14 @@ var strandScenarios = map[string]scenario{
 			"strand.class[0]: without https": func(st *Strand) { st.Class = []string{strings.Replace(purchases, "https", "http", 1)} },
 		})
 	}},
-	"valid_granted_special": {"a granted strand may hold a special category, and need not name a class (DESIGN 5)", func(s *scene) {
+	"valid_granted_special": {"a granted strand may hold a special category, and need not name a class", func(s *scene) {
 		special, bare := strand("special", Granted), strand("bare", Granted)
 		special.Class = []string{biometric}
 		bare.Class = nil
 		ds := []Disclosure{disclosure(s, special), disclosure(s, bare)}
 		s.mustApply("a", s.draft(Create, passport(s, "a", ds...)), ds...)
 	}},
-	"invalid_disclosure": {"a disclosure is [salt, strand], its salt 16 bytes (DESIGN 5)", func(s *scene) {
+	"invalid_disclosure": {"a disclosure is [salt, strand], its salt 16 bytes", func(s *scene) {
 		value := string(must(encodeJSON(strand("x", Public)))(s))
 		for _, bad := range []string{
 			`["AAAAAAAAAAAAAAAAAAAAA",` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAAA",` + value + `]`,
@@ -371,7 +371,7 @@ var strandScenarios = map[string]scenario{
 			s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", d)), d)
 		}
 	}},
-	"invalid_disclosure_of_another": {"a disclosure matches a digest of its own operation (DESIGN 5)", func(s *scene) {
+	"invalid_disclosure_of_another": {"a disclosure matches a digest of its own operation", func(s *scene) {
 		mine := disclosure(s, strand("mine", Public))
 		other := disclosure(s, strand("other", Public))
 		s.wantRefused(Invalid, "not in record.strands", "a", s.draft(Create, passport(s, "a", mine)), other)
@@ -383,7 +383,7 @@ var strandScenarios = map[string]scenario{
 		s.wantRefused(Invalid, "not in record.strands", "a", s.draft(Update, passport(s, "a", other)), mine)
 		s.wantRefused(Invalid, "disclosures", "a", s.draft(Deactivate, nil), mine)
 	}},
-	"invalid_strand_id_held": {"strand ids are unique also among held disclosures that are not sent again (DESIGN 5)", func(s *scene) {
+	"invalid_strand_id_held": {"strand ids are unique also among held disclosures that are not sent again", func(s *scene) {
 		first := disclosure(s, strand("x", Public))
 		second := strand("x", Granted)
 		second.Path = "elsewhere"
@@ -398,7 +398,7 @@ var strandScenarios = map[string]scenario{
 			s.draft(Create, passport(s, "a", first, other)), first, other)
 		s.mustApply("a", s.draft(Update, passport(s, "a", other)), other) // replacing the first strand is allowed
 	}},
-	"valid_disclosures": {"a held disclosure need not be sent again; it goes when no record in force or within reach of a recover refers to it (DESIGN 5)", func(s *scene) {
+	"valid_disclosures": {"a held disclosure need not be sent again; it goes when no record in force or within reach of a recover refers to it", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		y := disclosure(s, strand("y", Granted))
 		r := passport(s, "a b", x, y)
@@ -431,7 +431,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("b", s.draft(Deactivate, nil))
 		s.wantHeld(x, y)
 	}},
-	"valid_disclosures_dropped_at_once": {"what the strongest key takes out nobody can bring back: its disclosure goes at once (DESIGN 5)", func(s *scene) {
+	"valid_disclosures_dropped_at_once": {"what the strongest key takes out nobody can bring back: its disclosure goes at once", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		y := disclosure(s, strand("y", Granted))
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x, y)), x, y)
@@ -443,7 +443,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // a has signed after b, so now even a cannot undo b
 		s.wantHeld()
 	}},
-	"valid_disclosures_expire": {"an operation long after finds nothing held of what left the record before (DESIGN 5)", func(s *scene) {
+	"valid_disclosures_expire": {"an operation long after finds nothing held of what left the record before", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		other := strand("x", Granted)
 		other.Path = "elsewhere"
@@ -454,7 +454,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("b", s.draft(Update, passport(s, "a b", x, d)), d) // x's id is free again, and its digest is like a decoy
 		s.wantHeld(d)
 	}},
-	"valid_disclosures_undone": {"what only an undone record refers to is dropped (DESIGN 5)", func(s *scene) {
+	"valid_disclosures_undone": {"what only an undone record refers to is dropped", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		y := disclosure(s, strand("y", Granted))
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
@@ -468,7 +468,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Erase, nil))
 		s.wantHeld()
 	}},
-	"valid_unknown_provider": {"an operation is valid whatever its provider's state (DESIGN 6)", func(s *scene) {
+	"valid_unknown_provider": {"an operation is valid whatever its provider's state", func(s *scene) {
 		d := disclosure(s, strand("x", Public))
 		s.mustApply("a", s.draft(Create, passport(s, "a", d)), d)
 	}},

@@ -19,7 +19,7 @@ const window = DefaultRecoveryWindow
 // wantRefused takes the kind of error, a part of its text, the signing key and the operation. The head is the newest
 // operation of a record. Each accepted operation advances the clock by 1000 ms.
 var sequenceScenarios = map[string]scenario{
-	"valid_acts": {"every act in its turn (DESIGN 5, 6)", func(s *scene) {
+	"valid_acts": {"every act in its turn", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b c")))
 		s.mustApply("c", s.draft(Update, passport(s, "a b c")))
@@ -29,11 +29,11 @@ var sequenceScenarios = map[string]scenario{
 		s.wait(window)
 		s.mustApply("b", s.draft(Erase, nil))
 	}},
-	"invalid_create_signer": {"a create is signed by a key of its own rotation (DESIGN 6, rule 1)", func(s *scene) {
+	"invalid_create_signer": {"a create is signed by a key of its own rotation", func(s *scene) {
 		s.wantRefused(Forbidden, "its own rotation", "b", s.draft(Create, passport(s, "a")))
 		s.wantRefused(Forbidden, "its own rotation", "grant-1", s.draft(Create, passport(s, "a")))
 	}},
-	"invalid_signer": {"update and deactivate are signed by a key of the rotation in force (DESIGN 6, rule 2)", func(s *scene) {
+	"invalid_signer": {"update and deactivate are signed by a key of the rotation in force", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.wantRefused(Forbidden, "rotation", "c", s.draft(Update, passport(s, "a b c"))) // adds itself
 		s.wantRefused(Forbidden, "rotation", "grant-1", s.draft(Update, passport(s, "a b")))
@@ -41,7 +41,7 @@ var sequenceScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 		s.wantRefused(Forbidden, "rotation", "b", s.draft(Update, passport(s, "a b"))) // was in the one before
 	}},
-	"invalid_seq": {"seq is one more than that of the head (DESIGN 6, rule 2)", func(s *scene) {
+	"invalid_seq": {"seq is one more than that of the head", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 		for _, seq := range []uint64{1, 3, 4, 1 << 40, 1<<64 - 1} {
@@ -50,7 +50,7 @@ var sequenceScenarios = map[string]scenario{
 			s.wantRefused(Invalid, "expected 2", "a", content)
 		}
 	}},
-	"invalid_prev": {"prev is the head; else it is a conflict that names the head, never a bad signature (DESIGN 6)", func(s *scene) {
+	"invalid_prev": {"prev is the head; else it is a conflict that names the head, never a bad signature", func(s *scene) {
 		create := s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 		content := s.draft(Update, passport(s, "a"))
@@ -60,7 +60,7 @@ var sequenceScenarios = map[string]scenario{
 		s.wantRefused(Conflict, string(s.head()), "a", content)
 		s.wantRefused(Conflict, string(s.head()), "b", content) // b may not sign, but the conflict comes first
 	}},
-	"invalid_race": {"of two operations for one head, one wins (DESIGN 6)", func(s *scene) {
+	"invalid_race": {"of two operations for one head, one wins", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		one := s.draft(Update, passport(s, "a b"))
 		other := s.draft(Update, passport(s, "b a"))
@@ -69,7 +69,7 @@ var sequenceScenarios = map[string]scenario{
 		s.wantRefused(Conflict, string(first.Name), "b", one.shiftIat(1)) // with another iat, it is another operation
 		s.wantKnown(first)
 	}},
-	"valid_replay": {"the same operation again returns the first result, whatever happened since (DESIGN 6, rule 8)", func(s *scene) {
+	"valid_replay": {"the same operation again returns the first result, whatever happened since", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		create := s.mustApply("a", s.draft(Create, passport(s, "a b", x)))
 		s.wantKnown(create)
@@ -87,7 +87,7 @@ var sequenceScenarios = map[string]scenario{
 		erase := s.mustApply("a", s.draft(Erase, nil))
 		s.wantKnown(erase)
 	}},
-	"valid_replay_of_another_signature": {"a second signature over the same content is the same operation (DESIGN 4)", func(s *scene) {
+	"valid_replay_of_another_signature": {"a second signature over the same content is the same operation", func(s *scene) {
 		k := key(s, "p256-a")
 		op := s.mustApply("p256-a", s.draft(Create, passport(s, "p256-a")))
 		header, payload, _ := op.Message().Parts()
@@ -95,11 +95,11 @@ var sequenceScenarios = map[string]scenario{
 		check(s, err)
 		s.submitText(AppendOperation(nil, jws.FromParts(header, payload, rawSignature(r, low)), nil), true, "", "")
 	}},
-	"invalid_replay_extra_disclosure": {"a replay is judged for its form like any other (DESIGN 6)", func(s *scene) {
+	"invalid_replay_extra_disclosure": {"a replay is judged for its form like any other", func(s *scene) {
 		op := s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.wantTextRefused(Invalid, "", AppendOperation(nil, op.Message(), []Disclosure{disclosure(s, strand("x", Public))}))
 	}},
-	"invalid_iat": {"iat is at most 10 minutes from the leader's clock (DESIGN 6, rule 5)", func(s *scene) {
+	"invalid_iat": {"iat is at most 10 minutes from the leader's clock", func(s *scene) {
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Create, passport(s, "a")).shiftIat(-660))
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Create, passport(s, "a")).shiftIat(660))
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Create, passport(s, "a")).shiftIat(601))
@@ -116,11 +116,11 @@ var sequenceScenarios = map[string]scenario{
 		far.Iat = 0
 		s.wantRefused(Invalid, "payload.iat", "a", far)
 	}},
-	"valid_iat": {"10 minutes off is still right (DESIGN 6, rule 5)", func(s *scene) {
+	"valid_iat": {"10 minutes off is still right", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")).shiftIat(600))
 		s.mustApply("a", s.draft(Update, passport(s, "a")).shiftIat(-600))
 	}},
-	"invalid_not_found": {"what was never created is not found (DESIGN 6)", func(s *scene) {
+	"invalid_not_found": {"what was never created is not found", func(s *scene) {
 		s.id = NewID("fr", OpIDOf(sha256.Sum256(nil)))
 		content := Content{Act: Update, ID: s.id, Prev: s.id.Create(), Seq: 1, Iat: s.now.Unix(), Record: passport(s, "a")}
 		s.wantRefused(NotFound, "not known", "a", content)
@@ -148,26 +148,26 @@ func (c Content) shiftIat(seconds int64) Content {
 // draftRecover(op, r) undoes op and all later operations, and makes r the record. The signer's strength is judged by the
 // base of op: the record that was in force before it.
 var recoverScenarios = map[string]scenario{
-	"valid_recover_at_72h": {"for exactly 72 h a stronger key can undo (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_recover_at_72h": {"for exactly 72 h a stronger key can undo", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.now = (start + 1000).Add(window) // the theft was at start + 1000 ms
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a c")))
 	}},
-	"invalid_recover_base_of_recover": {"the base of a recover is that of what it undid, not what it undid (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_base_of_recover": {"the base of a recover is that of what it undid, not what it undid", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("c", s.draft(Update, passport(s, "x c")))
 		recoverByB := s.mustApply("b", s.draftRecover(op, passport(s, "b y")))
 		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(recoverByB, passport(s, "x")))
 		s.wantRefused(Forbidden, "rotation", "x", s.draftRecover(recoverByB, passport(s, "x"))) // first in what was undone
 	}},
-	"invalid_recover_after_72h": {"1 ms after 72 h it is too late (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_after_72h": {"1 ms after 72 h it is too late", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.now = (start + 1000).Add(window) + 1 // the theft was at start + 1000 ms
 		s.wantRefused(Forbidden, "undo", "a", s.draftRecover(theft, passport(s, "a c")))
 	}},
-	"invalid_recover_rank": {"only a stronger key of the rotation below can undo (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_rank": {"only a stronger key of the rotation below can undo", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("b", s.draft(Update, passport(s, "d b c")))
 		s.wantRefused(Forbidden, "stronger", "b", s.draftRecover(op, passport(s, "b"))) // equal: its own
@@ -179,17 +179,17 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b c")))
 		s.wantRefused(Forbidden, "stands", "a", s.draftRecover(op, passport(s, "a"))) // undone already
 	}},
-	"invalid_recover_create": {"the create cannot be undone (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_create": {"the create cannot be undone", func(s *scene) {
 		create := s.mustApply("b", s.draft(Create, passport(s, "a b")))
 		s.wantRefused(Forbidden, "not the create", "a", s.draftRecover(create, passport(s, "a")))
 	}},
-	"invalid_recover_unknown": {"undo names an operation that stands in this record (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_unknown": {"undo names an operation that stands in this record", func(s *scene) {
 		s.mustApply("b", s.draft(Create, passport(s, "a b")))
 		other := s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.mustApply("b", s.draft(Create, passport(s, "a b c")))
 		s.wantRefused(Forbidden, "stands", "a", s.draftRecover(other, passport(s, "a")))
 	}},
-	"invalid_recover_strong_through_weak": {"who names an old weak operation must outrank all that was signed above it (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_strong_through_weak": {"who names an old weak operation must outrank all that was signed above it", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		weak := s.mustApply("c", s.draft(Update, passport(s, "a b c")))
 		strong := s.mustApply("a", s.draft(Update, passport(s, "a c")))
@@ -197,13 +197,13 @@ var recoverScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // a cannot undo it either, because a has signed since
 		s.wantRefused(Forbidden, "", "b", s.draftRecover(strong, passport(s, "b")))
 	}},
-	"valid_recover_of_recover": {"a recover can be undone by a key that is stronger still; what it took off stays off (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_recover_of_recover": {"a recover can be undone by a key that is stronger still; what it took off stays off", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("c", s.draft(Update, passport(s, "c")))
 		recoverByB := s.mustApply("b", s.draftRecover(op, passport(s, "b")))
 		s.mustApply("a", s.draftRecover(recoverByB, passport(s, "a")))
 	}},
-	"invalid_recover_of_strongest": {"a recover by the strongest key is final (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_recover_of_strongest": {"a recover by the strongest key is final", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("c", s.draft(Update, passport(s, "c")))
 		recover := s.mustApply("a", s.draftRecover(op, passport(s, "d c")))
@@ -212,7 +212,7 @@ var recoverScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "rotation", "d", s.draftRecover(recover, passport(s, "d")))
 		s.wantRefused(Forbidden, "stands", "a", s.draftRecover(op, passport(s, "a")))
 	}},
-	"valid_recover_many": {"recover takes off what it names and everything above it (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_recover_many": {"recover takes off what it names and everything above it", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		first := s.mustApply("b", s.draft(Update, passport(s, "b")))
@@ -222,7 +222,7 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("a", s.draftRecover(first, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 	}},
-	"valid_recover_base_of_recover": {"the base of a recover is that of what it undid (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_recover_base_of_recover": {"the base of a recover is that of what it undid", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("c", s.draft(Update, passport(s, "x c")))
 		recoverByB := s.mustApply("b", s.draftRecover(op, passport(s, "b y")))
@@ -230,7 +230,7 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("b", s.draftRecover(later, passport(s, "b y")))
 		s.mustApply("a", s.draftRecover(recoverByB, passport(s, "a")))
 	}},
-	"valid_recover_under_window": {"only the age of what is undone counts (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_recover_under_window": {"only the age of what is undone counts", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wait(window)
@@ -240,17 +240,17 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("a", s.draftRecover(op, passport(s, "a"))) // exactly 72 h after op
 	}},
 	// This scenario and the next are checked by the final state in their files in testdata/histories.
-	"valid_final_at": {"an operation by the strongest key is final at once, and so is what it signed on top of (DESIGN 6, rule 6)", func(s *scene) {
+	"valid_final_at": {"an operation by the strongest key is final at once, and so is what it signed on top of", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.mustApply("a", s.draft(Update, passport(s, "a b")))
 	}},
-	"valid_final_at_of_recover": {"a recover is judged by its base too: here b is first in what it undoes, but not below that (DESIGN 6, rules 3, 6)", func(s *scene) {
+	"valid_final_at_of_recover": {"a recover is judged by its base too: here b is first in what it undoes, but not below that", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("c", s.draft(Update, passport(s, "b c")))
 		s.mustApply("b", s.draftRecover(op, passport(s, "b a")))
 	}},
-	"valid_organisation_recovers": {"an organisation recovers like a person (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_organisation_recovers": {"an organisation recovers like a person", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		op := s.mustApply("b", s.draft(Update, organisation(s, "b", "Thief")))
 		s.mustApply("a", s.draftRecover(op, organisation(s, "a b", "Vault")))
@@ -258,7 +258,7 @@ var recoverScenarios = map[string]scenario{
 }
 
 var deactivationScenarios = map[string]scenario{
-	"invalid_update_after_deactivation": {"a deactivated record takes recover and erase only (DESIGN 6)", func(s *scene) {
+	"invalid_update_after_deactivation": {"a deactivated record takes recover and erase only", func(s *scene) {
 		create := s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Deactivate, nil))
 		s.wantRefused(Gone, "deactivated", "a", s.draft(Update, passport(s, "a b")))
@@ -271,20 +271,20 @@ var deactivationScenarios = map[string]scenario{
 		s.wait(window)
 		s.wantRefused(Gone, "deactivated", "a", s.draft(Update, passport(s, "a b")))
 	}},
-	"valid_deactivation_undone": {"a stronger key undoes a deactivation (DESIGN 6, rule 3)", func(s *scene) {
+	"valid_deactivation_undone": {"a stronger key undoes a deactivation", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.now = (start + 1000).Add(window) // exactly 72 h after the deactivation
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a")))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 	}},
-	"invalid_deactivation_by_strongest": {"a deactivation by the strongest key stands (DESIGN 6, rule 3)", func(s *scene) {
+	"invalid_deactivation_by_strongest": {"a deactivation by the strongest key stands", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		deactivation := s.mustApply("a", s.draft(Deactivate, nil))
 		s.wantRefused(Forbidden, "stronger", "a", s.draftRecover(deactivation, passport(s, "a")))
 		s.wantRefused(Forbidden, "stronger", "b", s.draftRecover(deactivation, passport(s, "a")))
 	}},
-	"invalid_erase_by_thief": {"a thief cannot deactivate and erase: 72 h lie between (DESIGN 6, rule 4)", func(s *scene) {
+	"invalid_erase_by_thief": {"a thief cannot deactivate and erase: 72 h lie between", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
 		s.wantRefused(Forbidden, "deactivated", "b", s.draft(Erase, nil))
@@ -301,7 +301,7 @@ var deactivationScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "rotation", "a", s.draft(Erase, nil)) // a is not in the last rotation
 		s.mustApply("b", s.draft(Erase, nil))
 	}},
-	"invalid_after_erase": {"after an erase everything is gone, the old create too (DESIGN 6, rule 4)", func(s *scene) {
+	"invalid_after_erase": {"after an erase everything is gone, the old create too", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		create := s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
@@ -316,7 +316,7 @@ var deactivationScenarios = map[string]scenario{
 		s.wantRefused(Gone, "erased", "b", content.shiftIat(1))
 		s.wantKnown(erase)
 	}},
-	"invalid_erase_organisation": {"an organisation's record stays (DESIGN 6, rule 4)", func(s *scene) {
+	"invalid_erase_organisation": {"an organisation's record stays", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		s.mustApply("a", s.draft(Deactivate, nil))
 		s.wait(window)

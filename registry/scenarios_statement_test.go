@@ -22,7 +22,7 @@ func (s *scene) draftStatus(status OrgStatus, epoch uint64) StatusContent {
 // The number passed to draftStatus is the epoch of the accreditation, and "registry" names the accreditation key. The
 // submit helpers first take the expected kind of error and a part of its text. Two empty strings mean success.
 var organisationScenarios = map[string]scenario{
-	"valid_accreditation": {"an organisation is pending until a status names its head (DESIGN 6)", func(s *scene) {
+	"valid_accreditation": {"an organisation is pending until a status names its head", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault"))) // the same values: still active
@@ -31,7 +31,7 @@ var organisationScenarios = map[string]scenario{
 		s.mustSetStatus(suspended)
 		s.mustSetStatus(s.draftStatus(OrgActive, 2))
 	}},
-	"valid_rename": {"an organisation that changes its name is pending again, until a status names a head with it (DESIGN 6)", func(s *scene) {
+	"valid_rename": {"an organisation that changes its name is pending again, until a status names a head with it", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
@@ -60,7 +60,7 @@ var organisationScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Update, r)) // keys and endpoints are the provider's own
 		s.wantOrgStatus(OrgActive)
 	}},
-	"valid_rename_undone": {"an organisation renamed by a thief is active again once it recovers (DESIGN 6)", func(s *scene) {
+	"valid_rename_undone": {"an organisation renamed by a thief is active again once it recovers", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		theft := s.mustApply("b", s.draft(Update, organisation(s, "b", "Thief")))
@@ -68,14 +68,14 @@ var organisationScenarios = map[string]scenario{
 		s.mustApply("a", s.draftRecover(theft, organisation(s, "a b", "Vault")))
 		s.wantOrgStatus(OrgActive)
 	}},
-	"valid_rename_while_suspended": {"suspended stays suspended, whatever the organisation changes (DESIGN 6)", func(s *scene) {
+	"valid_rename_while_suspended": {"suspended stays suspended, whatever the organisation changes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
 		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
 		s.wantOrgStatus(OrgSuspended)
 	}},
-	"valid_status_again": {"a known status changes nothing, also an old one after a new one (DESIGN 6)", func(s *scene) {
+	"valid_status_again": {"a known status changes nothing, also an old one after a new one", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		c := s.draftStatus(OrgActive, 1)
 		c.Iat = s.now.Unix()
@@ -90,7 +90,7 @@ var organisationScenarios = map[string]scenario{
 		s.submitStatusText("", "", text, true)
 		s.wantOrgStatus(OrgSuspended)
 	}},
-	"invalid_status_signer": {"statuses are signed by an accreditation key (DESIGN 6)", func(s *scene) {
+	"invalid_status_signer": {"statuses are signed by an accreditation key", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		s.submitStatus(Forbidden, "accreditation key", "a", s.draftStatus(OrgActive, 1))
 		s.submitStatus(Forbidden, "accreditation key", "sign-1", s.draftStatus(OrgActive, 1))
@@ -99,14 +99,14 @@ var organisationScenarios = map[string]scenario{
 		sig = append([]byte{sig[0] ^ 1}, sig[1:]...)
 		s.submitStatusText(BadSignature, "", jws.FromParts(header, payload, sig).Compact(), false)
 	}},
-	"invalid_status_epoch": {"epoch never falls (DESIGN 6)", func(s *scene) {
+	"invalid_status_epoch": {"epoch never falls", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 4))
 		s.submitStatus(Conflict, "epoch is 3", "registry", s.draftStatus(OrgActive, 3))
 		s.submitStatus(Conflict, "epoch is 1", "registry", s.draftStatus(OrgRevoked, 1))
 		s.mustSetStatus(s.draftStatus(OrgSuspended, 4))
 	}},
-	"invalid_status_after_revoked": {"revoked is final (DESIGN 6)", func(s *scene) {
+	"invalid_status_after_revoked": {"revoked is final", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustSetStatus(s.draftStatus(OrgRevoked, 1))
@@ -115,7 +115,7 @@ var organisationScenarios = map[string]scenario{
 			s.submitStatus(Conflict, "final", "registry", s.draftStatus(status, 2))
 		}
 	}},
-	"invalid_status_head": {"a status names an operation of the organisation, an active one with the values of now (DESIGN 6)", func(s *scene) {
+	"invalid_status_head": {"a status names an operation of the organisation, an active one with the values of now", func(s *scene) {
 		create := s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		c := s.draftStatus(OrgActive, 1)
 		c.Head = OpIDOf(sha256.Sum256(nil))
@@ -126,7 +126,7 @@ var organisationScenarios = map[string]scenario{
 		c.Status = OrgSuspended
 		s.mustSetStatus(c)
 	}},
-	"invalid_status_subject": {"only organisations known here have a status (DESIGN 6)", func(s *scene) {
+	"invalid_status_subject": {"only organisations known here have a status", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.submitStatus(NotFound, "not an organisation", "registry", s.draftStatus(OrgActive, 1))
 		c := s.draftStatus(OrgActive, 1)
@@ -143,7 +143,7 @@ var organisationScenarios = map[string]scenario{
 		revocation.Head = s.id.Create()
 		s.mustSetStatus(revocation)
 	}},
-	"invalid_status_iat": {"a status is not older than the one in force, and 10 minutes from the clock at most (DESIGN 6)", func(s *scene) {
+	"invalid_status_iat": {"a status is not older than the one in force, and 10 minutes from the clock at most", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 
 		// 660,000 ms are 11 minutes.
@@ -154,7 +154,7 @@ var organisationScenarios = map[string]scenario{
 		s.submitStatus(Conflict, "iat", "registry", s.draftStatus(OrgSuspended, 1).withIat(now-1000))
 		s.mustSetStatus(s.draftStatus(OrgSuspended, 1).withIat(now)) // with equal iat, the later in the log wins
 	}},
-	"invalid_status_form": {"a status has its members, and no others (DESIGN 6)", func(s *scene) {
+	"invalid_status_form": {"a status has its members, and no others", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		payload := string(must(encodeJSON(s.draftStatus(OrgActive, 1).withIat(s.now)))(s))
 		payload = strings.Replace(payload, `"v":0`, `"v":1`, 1)
@@ -230,7 +230,7 @@ func (s *scene) draftAcceptance(vault ID, d Disclosure) AcceptanceContent {
 // After the expected error, submitAcceptance takes the name of the key that really signs, and the key id that the header
 // claims.
 var acceptanceScenarios = map[string]scenario{
-	"valid_acceptance": {"a provider accepts a strand, withdraws, and accepts again (DESIGN 6)", func(s *scene) {
+	"valid_acceptance": {"a provider accepts a strand, withdraws, and accepts again", func(s *scene) {
 		x, y, _, vault := s.createPassportWithStrands()
 		first := s.mustAccept(s.draftAcceptance(vault, x))
 		s.mustAccept(s.draftAcceptance(vault, y))
@@ -242,7 +242,7 @@ var acceptanceScenarios = map[string]scenario{
 		s.submitAcceptanceText("", "", first, true) // known, and nothing changes
 		s.mustAccept(s.draftAcceptance(vault, y))
 	}},
-	"invalid_acceptance_parties": {"iss, the strand's provider and the DID in kid agree, and the key is a listed sign key (DESIGN 6)", func(s *scene) {
+	"invalid_acceptance_parties": {"iss, the strand's provider and the DID in kid agree, and the key is a listed sign key", func(s *scene) {
 		x, y, _, vault := s.createPassportWithStrands()
 		person := s.id
 		r := organisation(s, "q", "Other")
@@ -263,7 +263,7 @@ var acceptanceScenarios = map[string]scenario{
 		c.Sub = NewID("de", OpIDOf(sha256.Sum256(nil)))
 		s.submitAcceptance(Misdirected, "country de", "sign-1", "sign-1", c)
 	}},
-	"invalid_acceptance_not_held": {"only a disclosed strand can be accepted (DESIGN 6)", func(s *scene) {
+	"invalid_acceptance_not_held": {"only a disclosed strand can be accepted", func(s *scene) {
 		_, _, z, vault := s.createPassportWithStrands()
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1", s.draftAcceptance(vault, z))
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1",
@@ -271,12 +271,12 @@ var acceptanceScenarios = map[string]scenario{
 		x := disclosure(s, strand("gone", Public))
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1", s.draftAcceptance(vault, x))
 	}},
-	"invalid_acceptance_of_dropped": {"a strand that left the record cannot be accepted, though its disclosure is still held (DESIGN 6)", func(s *scene) {
+	"invalid_acceptance_of_dropped": {"a strand that left the record cannot be accepted, though its disclosure is still held", func(s *scene) {
 		x, y, z, vault := s.createPassportWithStrands()
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y, z)))
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1", s.draftAcceptance(vault, x))
 	}},
-	"invalid_acceptance_probe": {"a stranger learns of a granted strand no more than of a decoy (DESIGN 7)", func(s *scene) {
+	"invalid_acceptance_probe": {"a stranger learns of a granted strand no more than of a decoy", func(s *scene) {
 		_, y, z, vault := s.createPassportWithStrands()
 		messages := make(map[string]bool)
 		probe := func(c AcceptanceContent, signer, keyID string) {
@@ -298,7 +298,7 @@ var acceptanceScenarios = map[string]scenario{
 			s.Errorf("got %d different refusals, want one for granted strands and decoys alike: %v", len(messages), messages)
 		}
 	}},
-	"invalid_acceptance_key_retired": {"a retired sign key accepts nothing any more (DESIGN 6, 7)", func(s *scene) {
+	"invalid_acceptance_key_retired": {"a retired sign key accepts nothing any more", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 		person := s.id
 		s.id = vault
@@ -308,7 +308,7 @@ var acceptanceScenarios = map[string]scenario{
 		s.id = person
 		s.submitAcceptance(Forbidden, "not retired", "sign-1", "sign-1", s.draftAcceptance(vault, x))
 	}},
-	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most (DESIGN 6)", func(s *scene) {
+	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 
 		// at submits an acceptance or a withdrawal with this iat, in seconds. It expects this kind of error, or success
@@ -327,7 +327,7 @@ var acceptanceScenarios = map[string]scenario{
 		at(Conflict, now-1, false)
 		at("", now, false) // with equal iat, the later in the log wins
 	}},
-	"invalid_acceptance_gone": {"a deactivated passport's strands are not accepted, nor by a deactivated provider (DESIGN 6)", func(s *scene) {
+	"invalid_acceptance_gone": {"a deactivated passport's strands are not accepted, nor by a deactivated provider", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 		person := s.id
 		s.id = vault
@@ -340,7 +340,7 @@ var acceptanceScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Erase, nil))
 		s.submitAcceptance(Gone, "erased", "sign-1", "sign-1", s.draftAcceptance(vault, x))
 	}},
-	"invalid_acceptance_form": {"an acceptance has its members and a kid that names a key of iss (DESIGN 6)", func(s *scene) {
+	"invalid_acceptance_form": {"an acceptance has its members and a kid that names a key of iss", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 		kid := string(vault) + "#sign-1"
 		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`,

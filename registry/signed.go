@@ -16,7 +16,7 @@ type Signed interface {
 }
 
 // Statement is the signed text of a statement. All statements are compact JWS and follow the same rules as
-// operations (DESIGN 6). Each type of statement contains a Statement and its own content.
+// operations. Each type of statement contains a Statement and its own content.
 type Statement struct {
 	Name    OpID
 	message jws.Message

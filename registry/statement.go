@@ -171,10 +171,10 @@ type AcceptanceEnv struct {
 	Signature      error // result of Acceptance.Verify; nil if the proposer has verified it
 }
 
-// Check judges a against s, the last state of the strand, in the order of DESIGN 6. It returns the state
+// Check judges a against s, the last state of the strand, in the order of registry/DESIGN.md. It returns the state
 // after a. s is nil if there was no statement yet.
 //
-// The digests of a passport are public, but not which of them is a granted strand, or where it is (DESIGN 7).
+// The digests of a passport are public, but not which of them is a granted strand, or where it is.
 // So only the provider of a granted strand learns that the strand exists. Anyone else gets the same answer as
 // for a strand that does not exist. The answer also takes the same time, because the caller verifies the
 // signature before it looks at the strand.

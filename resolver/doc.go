@@ -1,4 +1,4 @@
-// Package resolver resolves data passports without trusting any node (DESIGN 13). It is the package that a
+// Package resolver resolves data passports without trusting any node. It is the package that a
 // company imports:
 //
 //	trust, err := resolver.Pinned(trustFile, "https://registry.example")

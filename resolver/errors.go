@@ -82,7 +82,7 @@ var refusals = map[Kind]registry.Kind{
 	Unverifiable: registry.Unverifiable, CacheFailed: registry.Internal,
 }
 
-// Refusal converts the error to the form that a server sends to clients (DESIGN 10). Distinct kinds stay distinct.
+// Refusal converts the error to the form that a server sends to clients. Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
 	country := cmp.Or(e.Result, new(Result)).To
 	if e.Kind.outage() {

@@ -124,7 +124,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 // mismatch wraps an error that arose because the answers of several countries do not fit together.
 type mismatch struct{ error }
 
-// followMoves follows a record's moves to its current country (DESIGN 14). It starts at the last proved country, so an outage of
+// followMoves follows a record's moves to its current country. It starts at the last proved country, so an outage of
 // an earlier one does not matter. It uses cached answers that are younger than ttl.
 func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl time.Duration) (*answer, error) {
 	known, err := r.home(id, q.Stamp)

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file keeps a restore from bringing back an accreditation key that a proved policy has removed (DESIGN 13).
+// This file keeps a restore from bringing back an accreditation key that a proved policy has removed.
 //
 // A country's policy lists the accreditation keys, which sign the status of organisations (active, suspended and so on).
 // Suppose that a key is stolen, a new policy removes it, and the registry is then restored from an older backup. The restored

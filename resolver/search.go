@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file finds a passport whose chain of moves is broken (DESIGN 14). Normally each country that a passport has
+// This file finds a passport whose chain of moves is broken. Normally each country that a passport has
 // moved out of points to the next. If one of them has left the federation, it can no longer be queried, so the resolver
 // queries all other countries. The country that has left is called the ex-member here.
 

@@ -16,7 +16,7 @@ import (
 // signed list of all countries and their keys, which a board publishes. Each registry logs the version that it follows. So a
 // resolver can notice that its own copy is out of date, or that it was shown another zone than the registry was.
 
-// Zone describes the root zone that a Registry came from (DESIGN 14).
+// Zone describes the root zone that a Registry came from.
 type Zone struct {
 	Version registry.ZoneVersion
 	Stale   bool   // its timestamp has expired

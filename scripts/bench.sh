@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures a registry, and prints a table that has each figure beside its reference (DESIGN 15).
+# Measures a registry, and prints a table that has each figure beside its reference.
 #
 #   scripts/bench.sh MODE [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-w SECONDS] [-b BINARY] [-c BINARY] [-o DIR] [-k DIR | -u DIR] [ROW…]
 #

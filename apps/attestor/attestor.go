@@ -1,4 +1,4 @@
-// Package attestor is an attestor's server (DESIGN 16.1). It sends a holder to the attestor's existing OpenID Connect
+// Package attestor is an attestor's server. It sends a holder to the attestor's existing OpenID Connect
 // login, and issues an attestation of the returned claims for the holder's passport.
 //
 //	wallet ─authorize─▶ attestor ─▶ login ─callback─▶ attestor ─code─▶ wallet ─token─▶ attestation

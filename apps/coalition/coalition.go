@@ -1,4 +1,4 @@
-// Package coalition is the server for a peer comparison (DESIGN 16.3). It serves an offer and its questions, and tracks
+// Package coalition is the server for a peer comparison. It serves an offer and its questions, and tracks
 // who has accepted. Once per period, it reads the members' answers through their gates, and publishes the counts with
 // added noise.
 //

@@ -172,7 +172,7 @@ type lacking struct {
 
 // noRoom returns the error for a table that is delayed by a gate with too many members. At such a gate, each member
 // takes a place that another would have had. One member's presence could then change two of the table's counts, but the
-// noise is only sized to hide a change in one (DESIGN 16.3).
+// noise is only sized to hide a change in one.
 func noRoom(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -103,4 +104,14 @@ func isDeletion(n ast.Node) bool {
 func isName(e ast.Expr, name string) bool {
 	id, ok := e.(*ast.Ident)
 	return ok && id.Name == name
+}
+
+// packageDirs returns the directory of this package, and those below internal.
+func packageDirs() []string { return append(must(filepath.Glob("internal/*")), ".") }
+
+// sourceFiles returns the Go files in a directory, without doc.go and the tests.
+func sourceFiles(dir string) []string {
+	return slices.DeleteFunc(must(filepath.Glob(filepath.Join(dir, "*.go"))), func(name string) bool {
+		return filepath.Base(name) == "doc.go" || strings.HasSuffix(name, "_test.go")
+	})
 }

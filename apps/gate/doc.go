@@ -14,21 +14,7 @@
 //
 // # Layout
 //
-// This package has the exported names, the wiring and the HTTP handlers. Each line below is one layer. A file uses only
-// what is declared on its own line and on later lines. TestCallsGoDownwards checks the code against this list.
-//
-//	gate.go assemble.go admin.go background.go backup_history.go  Gate: its components and exported methods
-//	customers.go customers_erase.go  Customers: lists, changes and erases customers
-//	restore.go                       restores and migrations
-//	startup_check.go                 checks that the stores are the gate's own
-//	health.go backlog.go             warnings about the stores, and the progress of background work
-//	router.go                        router: routes, rate limit and error responses
-//	handlers.go token.go             handlers: parse and reply, for the routes below dcann/
-//	data.go transfer.go              dataHandlers: the same, for files and folders
-//	call.go                          call: one request and its response
-//	admin_info.go customer_info.go   the provider's views of places, files and customers
-//	config.go log.go                 Config; aliases, which keep passports out of the log
-//
+// This package has the exported names, the wiring and the HTTP handlers.
 // The work is done in the packages below internal/. DESIGN.md beside this file has a map of them. Among them, only a
 // files.Backend takes an http.ResponseWriter, to stream files and listings to it.
 //

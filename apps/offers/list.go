@@ -1,4 +1,4 @@
-// Package offers brings the offers of companies to a holder (DESIGN 16.2). Fetch gets those of one company. A Collector
+// Package offers brings the offers of companies to a holder. Fetch gets those of one company. A Collector
 // gathers those of all into a List, which the wallet's host serves. Rank matches a List with her tags and wishes, on her
 // own machine. Start reading at list.go.
 package offers

@@ -1,4 +1,4 @@
-// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change (DESIGN 11). It
+// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change. It
 // replays every leaf to check that the registry has obeyed the rules, which package audit implements. This package fetches
 // and stores the leaves, and stores the evidence if the registry breaks a rule. A witness, which only checks that the log
 // is append-only, becomes an auditor by calling [Auditor.Audit] before it cosigns.

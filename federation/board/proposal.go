@@ -1,4 +1,4 @@
-// Package board writes the root zone, the signed list of all countries' registries (DESIGN 14). The board is the group of
+// Package board writes the root zone, the signed list of all countries' registries. The board is the group of
 // people whose keys sign the zone. One of them creates a [Proposal], the members sign it on offline machines, and it is
 // published once enough have signed. Between proposals, an online key regularly signs that the zone is still current ([Keep]).
 //

@@ -1,4 +1,4 @@
-// Package fetch provides HTTP transports for URLs that a third party has chosen (DESIGN 14). They prevent server-side
+// Package fetch provides HTTP transports for URLs that a third party has chosen. They prevent server-side
 // request forgery (SSRF): the owner of such a URL must not be able to reach this machine's private network. Callers
 // must not follow redirects, and must limit the size and the duration of each response.
 package fetch

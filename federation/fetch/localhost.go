@@ -11,7 +11,7 @@ import (
 
 // WithLocalhost returns a transport that connects directly to http://localhost:PORT, and passes all other requests to
 // next. It makes an exception to this package's rule that only public addresses are reached. Use it only for URLs from the
-// registry of a test network, where developers may register a server on their own machine (DESIGN 5).
+// registry of a test network, where developers may register a server on their own machine.
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer := outbound.NewDialer()
 	dialer.Control = onlyLoopback

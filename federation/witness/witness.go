@@ -1,4 +1,4 @@
-// Package witness implements a witness of transparency logs (DESIGN 11, C2SP tlog-witness). A log signs checkpoints: its
+// Package witness implements a witness of transparency logs (C2SP tlog-witness). A log signs checkpoints: its
 // origin (name), size and root hash. A witness cosigns a checkpoint only if it extends the last one that the witness has
 // cosigned, which attests that the log is append-only. It works for any log with C2SP checkpoints, and never sees the log's
 // entries. An auditor is a witness that also checks the entries, in [Config.Approve].

@@ -97,7 +97,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 }
 
 // readBody reads a whole body of up to maxBytes. It refuses a longer one without reading the rest, because 413 takes precedence
-// over errors in the content (DESIGN 6). memory grows with the bytes received. It may be nil for a body that fits into
+// over errors in the content. memory grows with the bytes received. It may be nil for a body that fits into
 // requestBytes, the amount that every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, or that of the memory budget.

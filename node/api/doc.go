@@ -1,4 +1,4 @@
-// Package api is the HTTP server of a registry node, and of a resolver (DESIGN 12). It uses echo. Package registry/wire
+// Package api is the HTTP server of a registry node, and of a resolver. It uses echo. Package registry/wire
 // defines the bodies and statuses, and openapi.yaml describes them. Start at server.go, which lists the routes, and continue
 // with resolution.go, which resolves a DID. shared.go has the state of all handlers, and local.go that of a node's handlers.
 //

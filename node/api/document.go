@@ -15,7 +15,7 @@ import (
 // A record changes through signed operations, and each operation makes a new version of it. If a key is stolen, the owner can
 // use a stronger key to undo the thief's operations for a limited time. The undone versions can still be requested.
 
-// appendDocument writes v as a DID document (DESIGN 12). context is the JSON-LD context of the representation,
+// appendDocument writes v as a DID document. context is the JSON-LD context of the representation,
 // or empty for none. If onlyService is not empty, the document has only the service with that fragment.
 func appendDocument(dst []byte, v *state.View, context, onlyService string) []byte {
 	d := wire.Document{Context: contextValue(context), ID: v.ID}

@@ -94,7 +94,7 @@ type errorResponse struct {
 	retryStream []byte
 }
 
-// reply sends err as a problem document (DESIGN 10), or as an error of DID Resolution. A server error is logged with the
+// reply sends err as a problem document, or as an error of DID Resolution. A server error is logged with the
 // request's ID, which the client gets too. A client error is only counted, because its text may quote the client.
 func (s *router) reply(c echo.Context, rt *route, err error) {
 	out := s.errorResponseFor(c, err)
@@ -195,7 +195,7 @@ func (s *sharedState) problem(err error) wire.Problem {
 		p.Endpoints = s.config.Endpoints(p.Country)
 	}
 	if p.Status == http.StatusServiceUnavailable && p.RetryAfter == 0 {
-		p.RetryAfter = 1 // DESIGN 10: Unavailable always says when to ask again
+		p.RetryAfter = 1 // Unavailable always says when to ask again
 	}
 	return p
 }

@@ -11,7 +11,7 @@ import (
 
 // This file has the read barrier: it delays or refuses a read until this node's state is as fresh as the client requires.
 
-// freshness is how fresh the client requires a read to be (DESIGN 9). level is one of:
+// freshness is how fresh the client requires a read to be. level is one of:
 //
 //   - stale: whatever this node has.
 //   - bounded (the default): data that is at most wire.MaxStaleness behind the leader.

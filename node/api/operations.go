@@ -131,7 +131,7 @@ func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (s
 }
 
 // parse parses a signed object and verifies its signature, on at most one goroutine for each processor. A bad signature is
-// only recorded here. Cluster.Submit refuses it later, because other errors take precedence (DESIGN 6).
+// only recorded here. Cluster.Submit refuses it later, because other errors take precedence.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
 		parsed := s.config.ExpectWrite()
@@ -143,7 +143,7 @@ func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.S
 	return state.Parse(command, normalize(raw))
 }
 
-// submit submits an object to the cluster, and enforces the limit on creations per address (DESIGN 6, rule 7). A creation
+// submit submits an object to the cluster, and enforces the limit on creations per address. A creation
 // that fails, or that repeats an earlier one, is not counted.
 func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.Result, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), wire.MaxWait)
@@ -170,7 +170,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 // earlier one, must get its usual response. Only a creation that would succeed gets limitErr.
 //
 // Submitting the operation to find out would create the record. So this node predicts the leader's verdict from its own state.
-// It first catches up with the leader, because a lagging node could refuse the operation wrongly (DESIGN 2).
+// It first catches up with the leader, because a lagging node could refuse the operation wrongly.
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")
@@ -202,7 +202,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	return state.Result{}, limitErr
 }
 
-// maxClockSkew is how far overLimit assumes that the leader's clock may be from this node's (DESIGN 6, rule 5).
+// maxClockSkew is how far overLimit assumes that the leader's clock may be from this node's.
 const maxClockSkew = time.Minute
 
 // submitted sends the response for a signed object that was accepted, now (201) or earlier (200).

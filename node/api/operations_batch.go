@@ -50,7 +50,7 @@ type batchItem struct {
 }
 
 // operationBatch answers POST /v1/operations/batch. Lines for different identifiers are submitted in parallel. Lines for
-// the same identifier are submitted in order, and are skipped after one has failed (DESIGN 8).
+// the same identifier are submitted in order, and are skipped after one has failed.
 //
 // The results are written only after the last line was read, because a client may send its whole body before it reads.
 func (s *writeHandlers) operationBatch(c echo.Context) error {

@@ -141,7 +141,7 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 	return append(dst, '}')
 }
 
-// appendEndpoints writes where a strand can be read: one URL, or an array of several (DESIGN 12). The URLs are
+// appendEndpoints writes where a strand can be read: one URL, or an array of several. The URLs are
 // ASCII and need no escaping: see registry.Endpoint and registry.Strand.
 func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
 	if len(endpoints) == 1 {

@@ -61,7 +61,7 @@ const (
 	DefaultMissesPerSecond = 100
 )
 
-// NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution,
+// NewResolver returns the server of a resolver. It has a node's routes for DID Resolution,
 // records, their keys and bundles, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	applyDefault(&rc.Deadline, DefaultDeadline)

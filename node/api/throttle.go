@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// throttle slows bulk work down while the processors are overloaded, so that short requests and Raft get their time first
-// (DESIGN 9, rule 9). Bulk work is the rendering of pages, events and batches of identifiers.
+// throttle slows bulk work down while the processors are overloaded, so that short requests and Raft get their time first.
+// Bulk work is the rendering of pages, events and batches of identifiers.
 //
 // It measures the load as scheduling lag: how late a sleeping goroutine wakes up. After each piece of bulk work, the caller
 // pauses for

@@ -11,7 +11,7 @@ import (
 )
 
 // zoneFile answers GET /zone/… with a file of the root zone, the signed list of all countries' registries. A node keeps a copy
-// of the zone, and serves it as a mirror (DESIGN 14).
+// of the zone, and serves it as a mirror.
 func (s statusHandlers) zoneFile(c echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {

@@ -1,5 +1,5 @@
 // Package archive serialises a directory into a stream whose size is known in advance, and unpacks such a stream. The
-// receiver gets the whole directory, byte for byte, or nothing (DESIGN 9, rule 4). A leader streams a snapshot of its
+// receiver gets the whole directory, byte for byte, or nothing. A leader streams a snapshot of its
 // state to a follower this way, and an operator's backup has the same format. The package does not interpret the files.
 //
 //	src, err := archive.New(fs, snapshot, header)   // src.Size() is exact before a byte is read

@@ -46,7 +46,7 @@ type Header struct {
 	Country            string    `json:"country"`
 	Node               string    `json:"node"`          // name of the node that made it
 	Version            string    `json:"version"`       // version of the release that made it
-	ClusterVersion     uint32    `json:"level"`         // version of the state machine's rules in force (DESIGN 8)
+	ClusterVersion     uint32    `json:"level"`         // version of the state machine's rules in force
 	Index              uint64    `json:"index"`         // Raft index of the last applied entry
 	Term               uint64    `json:"term"`          // Raft term of that entry
 	Position           uint64    `json:"position"`      // next position in the journal, the state's list of changes

@@ -19,11 +19,11 @@ import (
 // leader's clock. These timestamps, called registry time, never go backwards. So one entry from a clock that is far ahead
 // would misdate all later entries.
 
-// MaxOffset is the largest tolerated error of a clock (DESIGN 6, rule 5).
+// MaxOffset is the largest tolerated error of a clock.
 const MaxOffset = 5 * time.Second
 
 // maxGap is how long after the registry's last entry a node may write the next one without evidence that its clock is
-// correct (DESIGN 6, rule 5).
+// correct.
 const maxGap = 30 * 24 * time.Hour
 
 // noteEvery is how often NoteRight records that the clock is correct. A step (a jump of the wall clock, as when someone sets
@@ -35,7 +35,7 @@ const noteEvery = time.Minute
 const watchFile = "clock.json"
 
 // Watch checks the wall clock of this machine without asking another node. A node with a suspect clock writes nothing,
-// because the journal's timestamps come from that clock. The clock is suspect (DESIGN 6, rule 5)
+// because the journal's timestamps come from that clock. The clock is suspect
 //   - if it was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it
 //     with the uptime, which cannot be set;
 //   - if it is more than MaxOffset behind the registry's last entry;

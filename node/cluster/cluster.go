@@ -86,12 +86,12 @@ func (c *Cluster) Err() error { return c.life.Err() }
 // Fail closes Done for a reason that the caller found. It does not wait.
 func (c *Cluster) Fail(why error) { c.life.Fail(why) }
 
-// AppliedIndex is the Raft index up to which the state shows all entries. The header Dcann-Index carries it (DESIGN 9).
+// AppliedIndex is the Raft index up to which the state shows all entries. The header Dcann-Index carries it.
 func (c *Cluster) AppliedIndex() uint64 { return c.machine.Applied() }
 
 // Submit writes a signed object to the registry, waits until it is applied, and returns the result. An object that is already
 // known returns its first result. The Result's Err is nil whenever the error is nil. A follower forwards the original bytes to
-// the leader, which never forwards them again (DESIGN 2).
+// the leader, which never forwards them again.
 //
 // A refusal is never based on outdated state. It comes from Apply, or from a confirmed leader that has applied everything that
 // was acknowledged before the call.
@@ -111,7 +111,7 @@ func (c *Cluster) ExpectWrite() (parsed func()) {
 	return backlog.done
 }
 
-// SubmitClusterVersion raises the level (the cluster version), so that newer commands may be proposed (DESIGN 8). It works like Submit.
+// SubmitClusterVersion raises the level (the cluster version), so that newer commands may be proposed. It works like Submit.
 // The error's kind is Conflict if a member's release does not support the level, or if a member has not reported recently.
 func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint32) (state.Result, error) {
 	return c.writes.submit(ctx, c.writes.clusterVersionSubmission(clusterVersion))
@@ -143,7 +143,7 @@ func (c *Cluster) WaitReady(ctx context.Context) error { return c.freshness.wait
 
 // Join makes a node a member, or gives a member another address. It may be called on any node.
 //
-// A new voter first catches up as a nonvoter, because a voter counts for the quorum (DESIGN 9). Join returns when the node
+// A new voter first catches up as a nonvoter, because a voter counts for the quorum. Join returns when the node
 // votes. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted later. A
 // replica, which only serves reads, never votes: Join returns as soon as it is a member.
 func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, replica bool) error {
@@ -172,7 +172,7 @@ func (c *Cluster) Knows(name string) bool {
 	return c.others.Knows(name) || c.others.RecoveryWithout(name) != nil
 }
 
-// Check compares the states of all members at one index (DESIGN 8). Equal hashes mean that the members have written the same
+// Check compares the states of all members at one index. Equal hashes mean that the members have written the same
 // bytes since the registry began. With full, every member also reads its Raft log and all rows of a snapshot of its state, and
 // compares the rows with the hash. That takes minutes on a large state, but reads and writes go on. Any node can be asked. The
 // error's kind is Unavailable.

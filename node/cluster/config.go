@@ -40,8 +40,7 @@ const (
 	// MaxContactAge is the greatest age of a node's state at which the node still answers bounded reads.
 	MaxContactAge = registry.MaxStaleness
 
-	// MaxClockOffset is how far the clock of a node that proposes may be from the median of a majority's clocks
-	// (DESIGN 6, rule 5).
+	// MaxClockOffset is how far the clock of a node that proposes may be from the median of a majority's clocks.
 	MaxClockOffset = clock.MaxOffset
 
 	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can answer bounded reads.

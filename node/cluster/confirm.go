@@ -25,7 +25,7 @@ type confirmReply struct {
 //
 // Raft's own VerifyLeader is weaker: it counts every heartbeat response that arrives after the call, even if the heartbeat was
 // sent before. A leader that resumes from a process pause finds such old responses in its buffers, while another node already
-// leads (DESIGN 9). confirmLeadership counts only the replies to requests that were sent after the call.
+// leads. confirmLeadership counts only the replies to requests that were sent after the call.
 func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTerm) error {
 	others, needed := r.otherVoters()
 	if needed <= 0 {

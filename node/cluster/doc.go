@@ -1,4 +1,4 @@
-// Package cluster replicates the state machine of node/state over a Raft cluster and makes it durable (DESIGN 9). It owns
+// Package cluster replicates the state machine of node/state over a Raft cluster and makes it durable. It owns
 // the Raft log, proposes submitted writes, forwards what only the leader can do, and says whether a read is fresh enough. A
 // node works alone, or with others over a Network.
 //

@@ -77,8 +77,7 @@ func (l *leadership) establish() {
 	l.self.UpdateSoleVoter(l.hasLed.Load())
 }
 
-// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right (DESIGN 6,
-// rule 5). While it is not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
+// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right. While it is not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
 		if l.clocks.Warning(health.AsLeader) != nil { // a local sign of a wrong clock, such as a step

@@ -139,7 +139,7 @@ func (f *follower) renewIfDue(now health.Instant, leader string) {
 // still leads, no other node had acknowledged anything when the renewal started.
 //
 // Raft's own state is not enough. While a log write hangs, and right after a process pause, Raft still says "leader" although
-// another node may have been elected (DESIGN 9).
+// another node may have been elected.
 func (f *follower) renewAsLeader(ctx context.Context, term *lifecycle.LeaderTerm, started health.Instant) {
 	if err := f.reads.confirmLeadership(ctx, term); err == nil {
 		f.freshness.advance(started)

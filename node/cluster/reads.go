@@ -159,7 +159,7 @@ func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.None) (readIndexR
 }
 
 // readRounds batches readers, so that one confirmation of leadership serves many. A reader never joins a round that has begun:
-// leadership must be confirmed after its request arrived (DESIGN 9). It is safe for concurrent use.
+// leadership must be confirmed after its request arrived. It is safe for concurrent use.
 type readRounds struct {
 	wake chan struct{} // signals serveRounds that a round is waiting
 

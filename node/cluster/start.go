@@ -24,7 +24,7 @@ import (
 )
 
 // MaxRPCsInFlight is how many Raft messages may be in flight to one node. With two, which turns on pipelining, a sender can
-// wait forever after one rejected message (DESIGN 9).
+// wait forever after one rejected message.
 const MaxRPCsInFlight = 1
 
 const (

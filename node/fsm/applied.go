@@ -11,8 +11,7 @@ import (
 var ErrClosed = errors.New("the node closes")
 
 // appliedIndex is the index of the last entry whose effects are visible in the state. Callers can wait for a later index.
-// Raft's own applied index is not suitable: it advances when an entry is handed to the FSM, before the entry is applied
-// (DESIGN 9, rule 6).
+// Raft's own applied index is not suitable: it advances when an entry is handed to the FSM, before the entry is applied.
 type appliedIndex struct {
 	index   atomic.Uint64
 	waiting atomic.Int64 // number of goroutines in wait; advance skips the lock if it is 0

@@ -1,5 +1,5 @@
 // Package fsm adapts the registry's state to Raft: it has the finite state machine that applies entries, the snapshot
-// store, and the directory of state databases (DESIGN 9). The state itself is in node/state.
+// store, and the directory of state databases. The state itself is in node/state.
 //
 //	Machine     machine.go     applies committed entries, and tracks the applied index
 //	Snapshots   snapshots.go   is Raft's snapshot store: sends the state to other nodes, and installs theirs

@@ -138,7 +138,7 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 func (m *Machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
 // Snapshot implements raft.FSM. Raft takes a snapshot so that it can truncate its log. The state is a database on disk, so
-// nothing needs to be copied: flushing the state is enough (DESIGN 9, rule 4).
+// nothing needs to be copied: flushing the state is enough.
 func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if m.failed != nil {
 		return nil, m.failed
@@ -181,7 +181,7 @@ type flushSnapshot struct {
 }
 
 // Persist implements raft.FSMSnapshot. When it returns nil, Raft truncates its log. So it returns nil only
-// when everything applied up to the snapshot is durable (DESIGN 9, rule 2).
+// when everything applied up to the snapshot is durable.
 func (f *flushSnapshot) Persist(sink raft.SnapshotSink) error {
 	if err := f.st.Flush(); err != nil {
 		return fmt.Errorf("cannot flush the state: %w", err)

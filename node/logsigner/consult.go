@@ -40,7 +40,7 @@ type Consultation struct {
 // ErrAhead means that the log's key has signed a checkpoint which this node's log does not contain.
 var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
 
-// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log (DESIGN 11).
+// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log.
 // That detects a registry whose disks were all rolled back, before it signs a fork.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrAhead, in this and later

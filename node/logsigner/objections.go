@@ -24,7 +24,7 @@ import (
 //
 // If the same witness objects after that, the new objection is of the next generation, and starts at stage 1.
 
-// Objection is a witness's report that it has cosigned a checkpoint which this registry's log does not contain (DESIGN 11).
+// Objection is a witness's report that it has cosigned a checkpoint which this registry's log does not contain.
 // As an error, it tells the operator what to do.
 type Objection struct {
 	Origin  string `json:"origin"`  // the log's name

@@ -1,4 +1,4 @@
-// Package logsigner signs the checkpoints of a registry's transparency log (DESIGN 11). A checkpoint is the log's origin (its
+// Package logsigner signs the checkpoints of a registry's transparency log. A checkpoint is the log's origin (its
 // name), size and root hash. Two signed checkpoints that contradict each other are permanent proof of a fork. So a Signer
 // records each checkpoint in a guard file before it signs, and signs only checkpoints that extend the recorded one.
 //

@@ -24,7 +24,7 @@ import (
 // request's "old size". An auditor is a witness that also checks the log's entries. The trust file lists both, and says
 // how many make a quorum. If a refusal shows that a witness has seen another history, it is recorded as an objection.
 
-// QuorumWait is how long a checkpoint waits for a quorum of cosignatures (DESIGN 11).
+// QuorumWait is how long a checkpoint waits for a quorum of cosignatures.
 const QuorumWait = 30 * time.Second
 
 const (

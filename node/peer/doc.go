@@ -1,4 +1,4 @@
-// Package peer connects the nodes of one registry (DESIGN 9). Each node has one port with mutual TLS 1.3, which carries
+// Package peer connects the nodes of one registry. Each node has one port with mutual TLS 1.3, which carries
 // both Raft's streams and the calls between nodes. The package authenticates the node at the other end of a connection,
 // and hands the connection to Raft or to an HTTP server. It knows nothing about the registry.
 //

@@ -27,7 +27,7 @@ func (p Peer) Validate() error {
 	return nil
 }
 
-// Network is the transport between the nodes of a registry (DESIGN 9: mutual TLS on one port). Package node implements it
+// Network is the transport between the nodes of a registry (mutual TLS on one port). Package node implements it
 // with node/peer. Tests implement it with a network that loses messages.
 type Network interface {
 	// Connect opens the node's connections. From then on, answer serves the calls of other nodes, and address resolves

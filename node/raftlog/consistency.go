@@ -10,7 +10,7 @@ import (
 )
 
 // CheckFits is the startup check that the Raft log and the state, the database to which entries are applied, belong
-// together (DESIGN 9, rule 2). durable and term are the index and the term of the last entry whose effects the state holds
+// together. durable and term are the index and the term of the last entry whose effects the state holds
 // on disk. CheckFits returns an error if
 //
 //   - the log begins after durable+1: the entries in between are lost;
@@ -63,7 +63,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 // All entries in a snapshot are committed, so FitTo deletes the log up to index. Later entries stay if they belong to the
 // same history. If the log's entry at index has a different term, that entry and all later ones conflict with what was
 // committed, and are deleted too. Otherwise Raft would compare the leader's appends with those stale entries, and reject
-// them forever (DESIGN 9).
+// them forever.
 func (l *Log) FitTo(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {

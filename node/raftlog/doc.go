@@ -1,4 +1,4 @@
-// Package raftlog holds the Raft log of a running node, and the rules that keep it consistent with the state (DESIGN 9).
+// Package raftlog holds the Raft log of a running node, and the rules that keep it consistent with the state.
 // Package boltlog implements the file. This package decides what may be written to it and deleted from it.
 //
 //	Log       log.go          reads and writes the file, and measures write latency and size

@@ -110,7 +110,7 @@ func (g *Guarded) store(entries []*raft.Log) error {
 //
 // Raft deletes a prefix after it has taken a snapshot. The snapshot's index can be that of a no-op or a barrier entry. Raft
 // does not pass those to the state, so the state's durable index can be lower. The prefix is deleted only up to the
-// durable index, because at startup the log must continue where the state ends (DESIGN 9, rule 2).
+// durable index, because at startup the log must continue where the state ends.
 //
 // Raft deletes a suffix when it conflicts with a new leader's log. A range that ends at the last index is always a suffix,
 // because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed

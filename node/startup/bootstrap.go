@@ -33,7 +33,7 @@ const Poll = 300 * time.Millisecond
 // A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it.
 // A founding member whose disk was replaced has the same settings and no data, but it may have acknowledged entries
 // on which a majority depends. By voting again it could undo them. So a node without data first polls its peers
-// (DESIGN 9, "bootstrap-expect"):
+// ("bootstrap-expect"):
 //   - If all founding members answer, none has data, and no member of an existing cluster contacts them for
 //     Config.FoundingWait, they bootstrap a cluster. All of them write the same first entry. A node that knows of an
 //     earlier founding (Config.Founded) keeps waiting instead. With Config.FoundingRequested, they also wait for an operator.

@@ -1,4 +1,4 @@
-// Package startup gets a node ready for Raft (DESIGN 9). It opens the node's data and connects the node to its peers.
+// Package startup gets a node ready for Raft. It opens the node's data and connects the node to its peers.
 // A node without data founds (bootstraps) a new cluster, or is admitted to an existing one. A node with data checks
 // that its Raft log, its state and its identity are consistent. The result is a Ready, from which package cluster
 // starts Raft.

@@ -33,7 +33,7 @@ type HelloReply struct {
 	// false, it lists the peers that the node has learned of from others.
 	Voters []peerrpc.Peer `cbor:"5,keyasint,omitempty"`
 
-	ClusterVersion    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state (DESIGN 8)
+	ClusterVersion    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state
 	MaxClusterVersion uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
 	Version           string `cbor:"8,keyasint,omitempty"` // the node's software version
 

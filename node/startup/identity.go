@@ -10,7 +10,7 @@ import (
 
 var keyIdentity = []byte("dcann-identity")
 
-// identity records which node owns a data directory (DESIGN 9, rule 7). It is kept in Raft's stable store, beside the
+// identity records which node owns a data directory. It is kept in Raft's stable store, beside the
 // node's term and vote. The ID of the registry is stored separately, in the state.
 type identity struct {
 	Node string `cbor:"1,keyasint"`

@@ -28,7 +28,7 @@ func (r Reach) Before(later Reach) bool {
 }
 
 // Reaches records the high-water mark of each member, so that the peers notice when a member restarts with an older
-// copy of its data (DESIGN 9, rule 7).
+// copy of its data.
 //
 // The leader collects the marks from the members' reports, and returns all of them in each reply. Each node keeps them
 // in a small file, because all nodes may restart at the same time. Safe for concurrent use.

@@ -149,7 +149,7 @@ func distantTerm(last uint64) uint64 {
 
 // Divergence returns the journal position and the Raft index from which the current history may differ from what
 // clients saw before a restore or a recovery. diverged is false if there has been neither since the current incarnation
-// of the journal began (DESIGN 8).
+// of the journal began.
 func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Present().Began
 	position = d.State.NextPosition()

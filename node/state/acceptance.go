@@ -106,7 +106,7 @@ func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, st
 		return res, err
 	}
 
-	if strand.public() { // readers must not be able to observe a change of a granted strand (DESIGN 7)
+	if strand.public() { // readers must not be able to observe a change of a granted strand
 		passport.Position = res.Position
 		a.markChanged(passport.ref)
 	}

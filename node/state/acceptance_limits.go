@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a provider from filling the log with statements about one strand (DESIGN 6). Only the leader applies these
+// This file keeps a provider from filling the log with statements about one strand. Only the leader applies these
 // rules, before it proposes. So they need no cluster version, and statements that are under way at once can exceed the limit.
 
 // A strand takes at most strandStatements acceptances and withdrawals in any strandPeriod.

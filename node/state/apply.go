@@ -93,7 +93,7 @@ func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 	}
 
 	a.batch = batch
-	// All commands of a Raft entry share one registry time (DESIGN 6, rule 5). With one time per command,
+	// All commands of a Raft entry share one registry time. With one time per command,
 	// registry time would run ahead of the clock at more than a thousand commands a second.
 	a.now = max(batch.Time, a.counters.LastTime+1)
 	a.budget = a.w.sweeps
@@ -200,7 +200,7 @@ func noPolicy() error {
 	return registry.Errorf(registry.Unavailable, "registry has no policy yet")
 }
 
-// salt returns the salt for a journal entry of the current command (DESIGN 8). An entry publishes only a salted hash
+// salt returns the salt for a journal entry of the current command. An entry publishes only a salted hash
 // of its signed object, so that nobody can confirm a guess at the object.
 //
 // The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, the

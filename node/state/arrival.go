@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles a passport that moves to this registry from another one, the donor (DESIGN 14).
+// This file handles a passport that moves to this registry from another one, the donor.
 //
 // A history can be too large for one Raft entry. So the leader verifies the whole history and then proposes it page
 // by page. Each page writes its rows under their final keys; this is called staging. Reads cannot reach the staged

@@ -12,7 +12,7 @@ import (
 // A command usually carries one signed object from a client. Applying it appends an entry to the journal, the
 // registry's change feed. The level, which some results mention, is the cluster version.
 
-// Limits of one Raft entry (DESIGN 8).
+// Limits of one Raft entry.
 const (
 	MaxCommands   = 1024
 	MaxBatchBytes = 512 << 10 // all commands together, as Command.Size counts

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file builds proof bundles (DESIGN 13). A bundle proves a record to a client that does not trust this node. It
+// This file builds proof bundles. A bundle proves a record to a client that does not trust this node. It
 // has the record's signed history, and Merkle proofs that tie the history to the published checkpoint.
 //
 // Each accepted change is a journal entry, and a leaf of the Merkle log. The Merkle map has one value for each subject

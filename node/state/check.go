@@ -47,7 +47,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 // a proposal, the original result if o is a duplicate, or an error.
 //
 // The answer reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is
-// up to date (DESIGN 2).
+// up to date.
 //
 // The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher level, and
 // Internal if the store fails. Otherwise it is a kind that the rule for the object's type lists: Lineage.Check,

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles a passport that moves from this registry, the donor, to another one (DESIGN 14):
+// This file handles a passport that moves from this registry, the donor, to another one:
 //
 //  1. The holder signs a transfer operation (checkTransfer).
 //  2. When the transfer can no longer be undone, the donor closes (freezes) the passport (closeIfFinal).

@@ -27,8 +27,7 @@
 //
 // # Files
 //
-// DESIGN.md in this directory lists the rows and the invariants. "DESIGN 8" in a comment means section 8 of
-// registry/DESIGN.md. Start reading at Store (store.go) and ApplyBatch (apply.go). Then:
+// DESIGN.md in this directory lists the rows and the invariants.
 //
 //   - version.go has the table of all commands, and signed.go the common path of signed objects;
 //   - validate.go validates operations, and operation.go applies them;

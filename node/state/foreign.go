@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles statements that depend on another country's registry (DESIGN 14), such as a foreign provider's
+// This file handles statements that depend on another country's registry, such as a foreign provider's
 // acceptance (its promise to store a part of a passport's data). Such a statement comes with a bundle of Merkle
 // proofs from that registry's log.
 //

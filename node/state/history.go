@@ -80,7 +80,7 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 // that a recovery could restore.
 //
 // It reads all disclosures in one scan. Looking up each digest would take longer for a record with granted strands,
-// and the timing would reveal them (DESIGN 7).
+// and the timing would reveal them.
 func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, error) {
 	strands := make(map[registry.Digest]*strandRow)
 	for i := range rec.Strands {

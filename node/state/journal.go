@@ -26,7 +26,7 @@ var orgStatusEntries = map[registry.OrgStatus]registry.EntryType{
 	registry.OrgRevoked: registry.EntryRevoked, registry.OrgPending: registry.EntryPending,
 }
 
-// JournalEntry records one accepted signed object (DESIGN 8). An operation that also changes its organisation's
+// JournalEntry records one accepted signed object. An operation that also changes its organisation's
 // standing has a second entry. From level (cluster version) 4 on, policies and seals have entries too. A seal has no
 // signed object: its Subject is the root of the map, and its Seq is the number of the incarnation.
 //
@@ -48,7 +48,7 @@ type JournalEntry struct {
 	Epoch uint64 // the journal's restore epoch when the entry was read; see type Timeline
 }
 
-// Leaf returns the entry as a leaf of the log (DESIGN 11).
+// Leaf returns the entry as a leaf of the log.
 func (e *JournalEntry) Leaf() (merkle.Leaf, error) {
 	if e.Type == registry.EntrySeal {
 		return merkle.NewSeal(merkle.Hash(e.Subject), e.Seq, int64(e.Time))

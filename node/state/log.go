@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file maintains two Merkle trees over the journal, the registry's change feed (DESIGN 11). The log has one leaf
+// This file maintains two Merkle trees over the journal, the registry's change feed. The log has one leaf
 // for each journal entry. The map has one value for each subject, such as a record, that summarises its entries.
 //
 // Both trees are updated only when the leader proposes a seal. A seal is a journal entry that records the root of the

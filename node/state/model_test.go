@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// model is a simple reference implementation of the state (DESIGN 5 and 6). It uses Go maps, the rules of package
+// model is a simple reference implementation of the state. It uses Go maps, the rules of package
 // registry, and the literal definition of which disclosures are retained.
 type model struct {
 	policy      *registry.Policy
@@ -239,7 +239,7 @@ func (m *model) compare(t failer, s *Store) {
 }
 
 // compareSeals checks that every seal names the root of the map of all entries before it. It makes each of
-// these maps from nothing but the entries. It also checks the numbers of each subject's entries (DESIGN 11).
+// these maps from nothing but the entries. It also checks the numbers of each subject's entries.
 func compareSeals(t failer, entries []JournalEntry) {
 	t.Helper()
 	type counted struct {

@@ -103,7 +103,7 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
 		MemTableStopWritesThreshold: memTables,
-		DisableWAL:                  true, // the Raft log replaces it (DESIGN 9, rule 5)
+		DisableWAL:                  true, // the Raft log replaces it
 		ReadOnly:                    o.ReadOnly,
 		ErrorIfNotExists:            o.ReadOnly,
 		FormatMajorVersion:          pebble.FormatTableFormatV6,

@@ -70,7 +70,7 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	return res, a.appendPolicyEntry(p.Version, p.Message())
 }
 
-// appendPolicyEntry appends an accepted policy to the journal, the registry's change feed (DESIGN 11).
+// appendPolicyEntry appends an accepted policy to the journal, the registry's change feed.
 //
 // Policies have entries only once the cluster version has reached VersionWithLog, and the entries are numbered (seq) from 0.
 // For example, if version 3 was in force at that time, it has seq 0, and version 4 has seq 1.

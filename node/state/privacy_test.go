@@ -27,7 +27,7 @@ func (fx *fixture) createPaddedPassport(o *org, visibility registry.Visibility) 
 
 // What happens to a granted strand, or to its provider, must not show in the record that everybody sees. A
 // new position would reveal the strand. So would an answer that has to be made anew, since it is slower than
-// one from the cache (DESIGN 7).
+// one from the cache.
 func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
@@ -89,7 +89,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 }
 
 // After a provider has moved, the first read of a record looks the provider up for a public strand. It must
-// not do so for a granted one: it would take longer than for a passport without such a strand (DESIGN 7). It
+// not do so for a granted one: it would take longer than for a passport without such a strand. It
 // is enough to count the look-ups, because a read takes one row besides them, whatever the strands are
 // (Store.Record). Each look-up of a provider that has moved leaves a new entry in the cache.
 func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
@@ -217,7 +217,7 @@ func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 }
 
 // If a leader's clock ran ahead, it leaves registry time ahead of the clock. What is signed at the right time
-// is accepted all the same, since iat is compared with the leader's clock (DESIGN 6, rule 5).
+// is accepted all the same, since iat is compared with the leader's clock.
 func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -21,7 +21,7 @@ import (
 // a leaf with the root of the Merkle map, which summarises the entries of each record. A restore from a backup begins
 // a new incarnation (or epoch) of the journal. Each incarnation signs under its own log name, the origin.
 
-// Publication is the newest signed checkpoint in one incarnation of the journal (DESIGN 11). It must not be modified.
+// Publication is the newest signed checkpoint in one incarnation of the journal. It must not be modified.
 type Publication struct {
 	proof.Checkpoint        // without Quorum
 	Key              string // note verifier key of the log's signature
@@ -185,7 +185,7 @@ func (cur *visibleState) sealed() bool {
 	return ok && epoch == cur.timelines.Present().Epoch
 }
 
-// Log gives signers and readers access to a store's Merkle log (DESIGN 11, 13). It is safe for concurrent use.
+// Log gives signers and readers access to a store's Merkle log. It is safe for concurrent use.
 type Log struct{ s *Store }
 
 // Log returns the log of the journal.

@@ -300,7 +300,7 @@ func (v *strandValue) strand() *registry.Strand {
 	return &registry.Strand{ID: v.ID, Provider: v.Provider, Path: v.Path, Visibility: v.Visibility, Class: v.Class, Tags: v.Tags}
 }
 
-// public reports whether everyone may see the strand (DESIGN 5).
+// public reports whether everyone may see the strand.
 func (s *strandRow) public() bool { return s.Strand.Visibility == registry.Public }
 
 // digestOf returns the digest of a disclosure (RFC 9901, section 4.2.3).

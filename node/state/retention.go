@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file decides how long disclosures are kept (DESIGN 5). A disclosure is the clear text of a strand, a part of a
+// This file decides how long disclosures are kept. A disclosure is the clear text of a strand, a part of a
 // passport's data; the signed record has only its digest.
 //
 // For some time after an operation (the recovery window), the holder can undo it with a stronger key. This is called a

@@ -12,8 +12,8 @@ import (
 )
 
 // A strand points from a passport to data at a provider. The signed record lists only its digest; the text behind that
-// digest is the strand's disclosure. These tests cover how long the store retains the disclosure of a removed strand
-// (DESIGN 5). Keys are ranked, with firstKey the strongest, and window is the time in which a stronger key may undo an
+// digest is the strand's disclosure. These tests cover how long the store retains the disclosure of a removed strand.
+// Keys are ranked, with firstKey the strongest, and window is the time in which a stronger key may undo an
 // operation. p.record lists exactly the digests that it is given, so p.record() removes all strands. Times are in
 // milliseconds.
 

@@ -302,7 +302,7 @@ func (s *Store) SetConfiguration(data []byte, index uint64) error {
 // Policy returns the policy in force, or nil if there is none yet. The caller must not modify it.
 func (s *Store) Policy() *registry.Policy { return s.visible.Load().policy }
 
-// ClusterVersion returns the level of the state, which is the cluster version (DESIGN 8).
+// ClusterVersion returns the level of the state, which is the cluster version.
 func (s *Store) ClusterVersion() uint32 { return s.visible.Load().counters.ClusterVersion }
 
 // NextPosition returns the position of the next journal entry, which is also the number of entries.

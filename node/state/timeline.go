@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Timeline is a restore epoch of the journal, the registry's change feed (DESIGN 8). A restore from a backup begins
+// Timeline is a restore epoch of the journal, the registry's change feed. A restore from a backup begins
 // a new incarnation, and so does a quorum recovery that may have lost entries. From Position on, the journal may then
 // differ from what readers saw before, and the new number lets them detect that.
 //

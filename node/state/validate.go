@@ -22,7 +22,7 @@ type checkTimes struct {
 	clock registry.Millis // the leader's clock as it was; the time of signing (iat) is compared with it
 }
 
-// validateOperation runs the checks of DESIGN 6 in order, beginning with the check that the record resides here.
+// validateOperation runs the checks of registry/DESIGN.md in order, beginning with the check that the record resides here.
 // Lineage.Check lists the kinds of error.
 func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	rec, err := in.loadResident(op.ID)

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The level is the cluster version (DESIGN 8). It fixes every rule that determines what ApplyBatch writes, and
+// The level is the cluster version. It fixes every rule that determines what ApplyBatch writes, and
 // everything that a command may contain.
 //
 // A release that changes a rule keeps the old rule for lower levels. During a rolling upgrade, old and new nodes

@@ -194,7 +194,7 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 }
 
 // addPublicStrand calls addStrand if the strand is public. It does no work for a private ("granted") strand, because the
-// time to look up its provider could tell a client which provider it is (DESIGN 7).
+// time to look up its provider could tell a client which provider it is.
 func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil

@@ -223,7 +223,7 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 }
 
 // commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the
-// batch durable, and until then the Raft log has its entries (DESIGN 9, rule 5).
+// batch durable, and until then the Raft log has its entries.
 func (w *writer) commit(db *pebble.DB) error {
 	w.applied.Chain = w.chain
 	w.applied.Content = w.content.bytes()

@@ -22,7 +22,7 @@ type zoneRow struct {
 	After    [32]byte // hash chain including this entry
 }
 
-// ZoneProposal returns a proposal to log a version of the root zone, which the leader must have verified (DESIGN 11).
+// ZoneProposal returns a proposal to log a version of the root zone, which the leader must have verified.
 // The error's kind is Conflict if the version is not above the last logged one, and Invalid if the cluster version
 // (the level) is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {

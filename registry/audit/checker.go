@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file checks the leaves of a registry's log against the rules that leaves show (DESIGN 11). The caller keeps
+// This file checks the leaves of a registry's log against the rules that leaves show. The caller keeps
 // what the rules know of each subject: package audit in memory, and an auditor on disk. So both find the same violations,
 // in the same words. The package does no I/O. Start reading at Checker.Add.
 

@@ -54,7 +54,7 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 	return nil
 }
 
-// judgeRecord checks what leaves show of DESIGN 6.
+// judgeRecord checks what leaves show of registry/DESIGN.md.
 func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
 	status := o.Status.Record()
@@ -93,7 +93,7 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	return n.count(l)
 }
 
-// judgeMove checks what leaves show of DESIGN 14. Both a closing and an arrival have the seq of their
+// judgeMove checks what leaves show of registry/DESIGN.md. Both a closing and an arrival have the seq of their
 // transfer.
 func (c *Checker) judgeMove(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	arrives := l.Type() == merkle.TypeArrived

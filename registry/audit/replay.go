@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Replay judges the leaves of one log, from the first on, by the rules that leaves show (DESIGN 11). It takes
+// Replay judges the leaves of one log, from the first on, by the rules that leaves show. It takes
 // 140 bytes of memory for each subject. It is not safe for concurrent use, and of no use after an error.
 type Replay struct {
 	rules    Checker

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file sends a provider's statements about strands to registries of other countries (DESIGN 14).
+// This file sends a provider's statements about strands to registries of other countries.
 //
 // Such a registry needs the provider's bundle, which has its whole history. The registry's leader remembers a bundle for some
 // minutes. So a Sender tries each statement alone, and attaches the bundle only after a 404.

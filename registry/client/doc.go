@@ -1,4 +1,4 @@
-// Package client talks to one registry over HTTP (DESIGN 12). It submits operations and statements, fetches
+// Package client talks to one registry over HTTP. It submits operations and statements, fetches
 // records and follows the journal. A refusal by the registry comes back as an equal *registry.Error, so
 // errors.Is(err, registry.Conflict) works across the network.
 //

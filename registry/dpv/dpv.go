@@ -1,5 +1,5 @@
 // Package dpv has the vocabulary in which strands say what kind of personal data they hold, and organisations
-// say what they want it for: the W3C Data Privacy Vocabulary 2.2 (DESIGN 5).
+// say what they want it for: the W3C Data Privacy Vocabulary 2.2.
 //
 // The terms are compiled in, so that every node of every country judges a record alike. A new edition of the
 // vocabulary needs a new level of the replicated state. data/README.md names the source and licence.

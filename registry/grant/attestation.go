@@ -41,7 +41,7 @@ type Attested struct {
 	Claims    map[string]any `json:"claims"` // the disclosed claims; see LinkKind.CheckClaim for their types
 }
 
-// Attestation is a well-formed attestation (DESIGN 16.1). It may still be forged: see Verify. Do not modify it.
+// Attestation is a well-formed attestation. It may still be forged: see Verify. Do not modify it.
 type Attestation struct {
 	Attested
 	KeyID       string // the attestor's signing key, according to the header

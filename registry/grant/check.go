@@ -122,7 +122,7 @@ type Facts struct {
 	Provider, Grantee, Holder Party // an open grant needs no Grantee
 }
 
-// Check decides whether a grant allows an operation on one of its strands (DESIGN 7). The error is an
+// Check decides whether a grant allows an operation on one of its strands. The error is an
 // *Error with the first Reason that applies.
 func Check(g *Content, f *Facts) error {
 	if err := CheckScope(g, f); err != nil {

@@ -1,4 +1,4 @@
-// Package grant defines the permissions that a holder gives to companies (DESIGN 7). It does no I/O and
+// Package grant defines the permissions that a holder gives to companies. It does no I/O and
 // reads no clock, so wallets, gates and companies all validate a permission with the same code.
 // apps/FORMAT.md specifies every signed format.
 //

@@ -11,7 +11,7 @@ import (
 )
 
 // jwt is a request or an assertion. Third-party libraries produce these, so they are parsed more leniently
-// than DESIGN 4 requires. That is safe because neither is stored or identified by its hash.
+// than registry/DESIGN.md requires. That is safe because neither is stored or identified by its hash.
 type jwt struct {
 	header struct {
 		Alg  string         `json:"alg"`

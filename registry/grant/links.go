@@ -15,7 +15,7 @@ const (
 	purposeDetailType = "urn:dcann:purpose" // replaces DetailType in a links-only request
 )
 
-// LinkAsk requests one identity link (DESIGN 16.1). Without claims, the company learns only that an attestor knows
+// LinkAsk requests one identity link. Without claims, the company learns only that an attestor knows
 // the holder. The company's accredited use must include the data class of each claim.
 type LinkAsk struct {
 	Kind      LinkKind  `json:"kind"`

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// The fixed values and the limits of offers (DESIGN 16.2).
+// The fixed values and the limits of offers.
 const (
 	TypOffer   = "dcann-offer+jwt"
 	PathOffers = "/.well-known/dcann-offers" // on the company's accredited domain

@@ -31,7 +31,7 @@ const (
 
 const skew = int64(ClockSkew / time.Second)
 
-// Name is the ID of a grant or a receipt. As for any signed object, it is the hash of the signing input (DESIGN 4).
+// Name is the ID of a grant or a receipt. As for any signed object, it is the hash of the signing input.
 type Name string
 
 // ParseName checks the format of a grant or receipt ID. The error's kind is Invalid.
@@ -57,7 +57,7 @@ func (s Signer) sign(typ string, content any) (jws.Message, error) {
 	return jws.Sign(s.Key, string(s.ID)+"#"+s.KeyID, typ, payload)
 }
 
-// parseStrict parses a JWS of type typ by the rules of DESIGN 4, and decodes its payload into content. No log commits
+// parseStrict parses a JWS of type typ by the rules of registry/DESIGN.md, and decodes its payload into content. No log commits
 // to these objects, so it accepts both forms of an ES256 signature. The returned message has the low-S form.
 func parseStrict(text, typ string, content any) (jws.Message, error) {
 	m, err := jws.Parse(jws.Normalize([]byte(text)), MaxText)

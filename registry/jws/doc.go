@@ -1,5 +1,5 @@
 // Package jws has the signature format of the registry: strict compact JWS for two algorithms, the keys that
-// sign it, and strict JSON for the payload (DESIGN 4). All operations and statements are signed and verified
+// sign it, and strict JSON for the payload. All operations and statements are signed and verified
 // with this package. It does not know what they mean, and imports no other package of this module.
 //
 // # Format

@@ -3,7 +3,7 @@ package jws
 import "fmt"
 
 // Kind says what sort of thing went wrong. It is an error itself, for errors.Is(err, jws.BadSignature). Its
-// values are the codes that the HTTP API returns (DESIGN 10).
+// values are the codes that the HTTP API returns.
 type Kind string
 
 // The kinds that this package returns.

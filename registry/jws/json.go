@@ -18,7 +18,7 @@ const MaxDepth = 16
 var strictJSON = json.RejectUnknownMembers(true)
 
 // DecodeJSON decodes data into v, which points to a zero value. data must be one JSON text with nothing after
-// it. DecodeJSON refuses everything that two readers could understand differently (DESIGN 4, RFC 7493):
+// it. DecodeJSON refuses everything that two readers could understand differently (RFC 7493):
 //
 //   - bytes that are not UTF-8, and escapes of half a surrogate pair;
 //   - duplicate members, unknown members, and members that differ from a known one only by case;

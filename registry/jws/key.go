@@ -17,7 +17,7 @@ import (
 // Algorithm is a signature algorithm, as in the header's alg.
 type Algorithm string
 
-// The algorithms of DESIGN 4. There are no others, and none is the default.
+// The algorithms of registry/DESIGN.md. There are no others, and none is the default.
 const (
 	Ed25519 Algorithm = "Ed25519" // RFC 9864; the older name EdDSA is refused
 	ES256   Algorithm = "ES256"   // ECDSA on P-256 with SHA-256, RFC 7518
@@ -203,7 +203,7 @@ func (k PublicKey) IsZero() bool { return k.alg == "" }
 // String returns the Multikey.
 func (k PublicKey) String() string { return string(k.text) }
 
-// Verify checks the signature sig over signingInput (DESIGN 4). The error's kind is BadSignature.
+// Verify checks the signature sig over signingInput. The error's kind is BadSignature.
 func (k PublicKey) Verify(signingInput, sig []byte) error {
 	if err := k.checkForm(sig); err != nil {
 		return err

@@ -1,4 +1,4 @@
-// Package merkle has the log and the map of a registry (DESIGN 11). The log has one leaf for each entry of
+// Package merkle has the log and the map of a registry. The log has one leaf for each entry of
 // the journal, and only grows. The map says of each subject how many leaves it has, what they have come to,
 // and which they are. So a registry cannot show different truths to different readers, or leave out the
 // newest change, without leaving evidence.

@@ -13,10 +13,10 @@ import (
 // Hash is a SHA-256 hash. String returns it in base64, as checkpoints write it.
 type Hash = tlog.Hash
 
-// Type says what an entry of the journal does (DESIGN 11).
+// Type says what an entry of the journal does.
 type Type uint8
 
-// The types of leaves (DESIGN 11). The numbers are those of registry.EntryType.
+// The types of leaves. The numbers are those of registry.EntryType.
 const (
 	TypeCreate     Type = 1
 	TypeUpdate     Type = 2

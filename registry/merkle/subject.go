@@ -6,7 +6,7 @@ import (
 	"math/bits"
 )
 
-// Key is the key of a subject: what a leaf is about, and where its value is in the map (DESIGN 11). Keys are
+// Key is the key of a subject: what a leaf is about, and where its value is in the map. Keys are
 // hashes. So they do not show the identifiers of passports.
 type Key [32]byte
 

@@ -14,7 +14,7 @@ import (
 // MaxAttached is the maximum size of a statement with its bundle, in bytes.
 const MaxAttached = 2 * registry.MaxMovingBytes
 
-// attached is a statement with a bundle of another country that it rests on (DESIGN 14).
+// attached is a statement with a bundle of another country that it rests on.
 type attached struct {
 	Statement string           `json:"statement"` // compact JWS
 	Bundle    []jsontext.Value `json:"bundle"`    // its pages

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Limits of a page, which ParseBundle checks (DESIGN 13).
+// Limits of a page, which ParseBundle checks.
 const (
 	MaxBundle  = 1 << 20 // bytes; checked before anything is parsed
 	MaxEntries = 256     // in the history of a record

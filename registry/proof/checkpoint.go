@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Origin returns the name of a country's log (DESIGN 11): <host>/<country>, or <host>/<country>/<epoch>
+// Origin returns the name of a country's log: <host>/<country>, or <host>/<country>/<epoch>
 // unless epoch is 0.
 func Origin(host string, country registry.Country, epoch uint64) string {
 	if epoch == 0 {

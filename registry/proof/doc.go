@@ -1,4 +1,4 @@
-// Package proof checks the answers of a registry without trusting the machine that gave them (DESIGN 13). A
+// Package proof checks the answers of a registry without trusting the machine that gave them. A
 // [Bundle] is an answer with everything that proves it. [Verify] checks it, and returns an [Answer] with what
 // was proved. A [Trust] says whose signatures that takes.
 //
@@ -12,7 +12,7 @@
 //
 //   - the log has exactly these entries about the record, or none. So no change is missing, not even the
 //     last;
-//   - the rules of DESIGN 6 allow each of them, and what the record is after all of them;
+//   - the rules of registry/DESIGN.md allow each of them, and what the record is after all of them;
 //   - of a strand, what its provider said last, and whether this still stands;
 //   - of a provider, its standing and, if the asker knows its history, its endpoints;
 //   - a quorum of witnesses has seen the same log.

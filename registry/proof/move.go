@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// A passport that has moved has one history, and parts of it in the logs of several countries (DESIGN 14).
+// A passport that has moved has one history, and parts of it in the logs of several countries.
 // The bundle has all entries in their order. For each country that the passport has left, a Closing proves
 // that the entries up to there are in that country's log.
 

@@ -44,8 +44,8 @@ func (v *verifier) policy(h *History) error {
 	return nil
 }
 
-// applyPolicy judges one entry. The log begins with the policy that was then in force, whatever its version
-// (DESIGN 11), so nothing proves who could sign that one.
+// applyPolicy judges one entry. The log begins with the policy that was then in force, whatever its version,
+// so nothing proves who could sign that one.
 func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 	if err != nil {
@@ -100,7 +100,7 @@ func (ps policies) at(t registry.Millis) policyInForce {
 }
 
 // checkIat refuses a signature that was dated ahead. How old it may be depended on the clock of a leader,
-// which nobody knows any more (DESIGN 6, rule 5).
+// which nobody knows any more.
 func (j *policyInForce) checkIat(iat int64, t registry.Millis) error {
 	if ahead := iat - t.Unix(); ahead > j.MaxClockSkew && !j.first {
 		return wrong("iat is %d s after the entry: expected at most %d", ahead, j.MaxClockSkew)

@@ -14,7 +14,7 @@ import (
 )
 
 // Verify must accept every history that a registry accepts, and reach the same state: both from scratch, and from what
-// the verifier has proved earlier (DESIGN 13).
+// the verifier has proved earlier.
 func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {

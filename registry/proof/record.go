@@ -76,7 +76,7 @@ func checkErased(h *History, s, before *Subject) error {
 	return nil
 }
 
-// apply judges one entry of a record by the rules of DESIGN 6.
+// apply judges one entry of a record by the rules of registry/DESIGN.md.
 func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if s.history == nil {
 		s.history = registry.ReplayPast(id.Country(), *v.policies[0].Policy)

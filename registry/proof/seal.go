@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Times that Verify demands (DESIGN 11, 13).
+// Times that Verify demands.
 const (
 	MaxAge  = 5 * time.Minute // of a seal, and of the moment at which its quorum was complete
 	MaxSkew = 5 * time.Minute // between seal and cosignature; also how far ahead of now a seal may be

@@ -17,7 +17,7 @@ import (
 // MaxTrust is the maximum size of a trust file, in bytes.
 const MaxTrust = 64 << 10
 
-// Trust says whose signatures a client demands: one of the logs, and a quorum of witnesses (DESIGN 13). It is
+// Trust says whose signatures a client demands: one of the logs, and a quorum of witnesses. It is
 // immutable and safe for concurrent use. The zero Trust trusts nobody.
 type Trust struct {
 	logs      map[string]*origin // by name, which is the log's origin
@@ -206,7 +206,7 @@ func countryOf(origin string) (registry.Country, error) {
 }
 
 // operator returns whom a key belongs to: the host in its name. A cosignature counts only for the logs of
-// others (DESIGN 13).
+// others.
 func operator(name string) string {
 	host, _, _ := strings.Cut(name, "/")
 	return host

@@ -139,7 +139,7 @@ func TestVerifySubject(t *testing.T) {
 	}
 }
 
-// An acceptance stands while its key is listed in the provider's record (DESIGN 6).
+// An acceptance stands while its key is listed in the provider's record.
 func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Zone is what a root zone says beside the trust file of a country (DESIGN 14).
+// Zone is what a root zone says beside the trust file of a country.
 type Zone struct {
 	Accreditation []jws.Multikey // the country's policy may name only these
 

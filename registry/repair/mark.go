@@ -1,5 +1,5 @@
 // Package repair decides whether a restore of a registry has lost a change of a record, and whether the right party has signed
-// it again (DESIGN 13). Resolvers, gates and the command-line wallet share this rule.
+// it again. Resolvers, gates and the command-line wallet share this rule.
 //
 // A reader stores a Mark of each record that it has proved. At a proof from a later log, it calls Mark.Check.
 package repair

@@ -1,4 +1,4 @@
-// Package vault is the HTTP contract of a vault's gate (DESIGN 7), and a client of it.
+// Package vault is the HTTP contract of a vault's gate, and a client of it.
 //
 // [Discover] checks that a gate is the provider's. [Gate.As] returns a [Session] of a holder or of a company,
 // which gets tokens as it needs them. Companies usually want package resolver/company, which builds on this.

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// decoyHalf is the length in bytes of each half of a decoy. A record hides its number of strands among decoys
-// (DESIGN 5). Its holder must be able to tell decoys from strands that the registry does not show. Otherwise
+// decoyHalf is the length in bytes of each half of a decoy. A record hides its number of strands among decoys.
+// Its holder must be able to tell decoys from strands that the registry does not show. Otherwise
 // no decoy could be replaced, and the list could only grow. So a decoy is 16 random bytes and 16 bytes of
 // their HMAC, under a secret derived from the holder's key. Without that key it looks like any other digest.
 const decoyHalf = 16

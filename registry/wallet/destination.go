@@ -14,7 +14,7 @@ import (
 )
 
 // A move's destination cannot be changed, so a refused arrival strands the passport for good. A country's log continues the
-// entries that it has of a passport (DESIGN 14). After a restore, these may differ from the entries in the passport's history.
+// entries that it has of a passport. After a restore, these may differ from the entries in the passport's history.
 
 // CheckDestination asks the recipient whether it can take a passport from the donor. Call it before a transfer is signed, as Move
 // does. The error's kind is Conflict if the recipient cannot. A move that the donor has lost in a restore may be repeated.

@@ -66,7 +66,7 @@ func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool 
 	return taken
 }
 
-// RemoveKey takes the key with this id out of r. Grants that it signed are no longer valid (DESIGN 7). The
+// RemoveKey takes the key with this id out of r. Grants that it signed are no longer valid. The
 // error's kind is Invalid if r lists no such key.
 func RemoveKey(r *registry.Record, id string) error {
 	at, err := find(r, id)

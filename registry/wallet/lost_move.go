@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A country that is restored from a backup may lose a finished move, and show the passport as it was before (DESIGN 14). For
+// A country that is restored from a backup may lose a finished move, and show the passport as it was before. For
 // example, a passport moves from xa to xb, and xa is then restored from an older backup. Both countries now prove that they
 // have the passport. But xb's proof has a closing that xa's proof lacks, and xa has signed it before the restore.
 //

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Transfer returns the draft that begins a move to another country (DESIGN 14). A stronger key can undo it
+// Transfer returns the draft that begins a move to another country. A stronger key can undo it
 // within the recovery window. After that, bring the passport there with FetchClosing and Closing.Arrival.
 func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	d := Update(history)

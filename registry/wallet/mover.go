@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Move describes the move of a passport to another country (DESIGN 14).
+// Move describes the move of a passport to another country.
 type Move struct {
 	ID                  registry.ID
 	To                  registry.Country

@@ -13,7 +13,7 @@ import (
 )
 
 // thefts returns the keys that op lists as stolen. An organisation declares a theft by retiring a key with a time
-// before that of the operation (DESIGN 6). Later operations repeat the retirement time, so it is compared with the
+// before that of the operation. Later operations repeat the retirement time, so it is compared with the
 // first operation that has it.
 func (inv *Inventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {

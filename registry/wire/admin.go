@@ -2,7 +2,7 @@ package wire
 
 import "time"
 
-// The paths of the admin API. A node serves them at a separate address (DESIGN 12).
+// The paths of the admin API. A node serves them at a separate address.
 const (
 	PathPolicy         = "/policy"
 	PathClusterVersion = "/level"
@@ -56,7 +56,7 @@ type Overview struct {
 	Leader         string `json:"leader,omitempty"` // name; empty if no leader is known
 	Term           uint64 `json:"term"`
 	Commit         uint64 `json:"commit"` // commit index that Node knows
-	ClusterVersion uint32 `json:"level"`  // the cluster version (DESIGN 8)
+	ClusterVersion uint32 `json:"level"`  // the cluster version
 
 	// Removed says that Node is no longer a cluster member. The overview then has only Node's local view.
 	Removed bool `json:"removed,omitempty"`
@@ -126,7 +126,7 @@ type NodeStatus struct {
 	// Lacks is the fault that keeps a joining member from becoming a voter although it has caught up.
 	Lacks HealthFault `json:"lacks,omitzero"`
 
-	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports (DESIGN 8)
+	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
 
@@ -138,7 +138,7 @@ type NodeStatus struct {
 	Differs bool `json:"differs,omitempty"`
 }
 
-// CheckReport compares the state of all members at one index (DESIGN 8).
+// CheckReport compares the state of all members at one index.
 type CheckReport struct {
 	Index uint64      `json:"index"`
 	Equal bool        `json:"equal"` // all members returned the same hash; with Full, their rows match it
@@ -183,8 +183,8 @@ type ClockReport struct {
 	Doubt string    `json:"doubt,omitempty"`       // why the clock may be wrong: the node then writes nothing
 	Ahead int64     `json:"aheadMillis,omitempty"` // how far registry time is ahead of the clock; 0 up to 5 s
 
-	// Written lists the first change feed entries that are dated more than 5 s ahead of the node's clock
-	// (DESIGN 6, rule 5). Count is the total number of such entries.
+	// Written lists the first change feed entries that are dated more than 5 s ahead of the node's clock.
+	// Count is the total number of such entries.
 	Written []Event `json:"written,omitempty"`
 	Count   uint64  `json:"count,omitempty"`
 }

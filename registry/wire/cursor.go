@@ -8,7 +8,7 @@ import (
 
 // Cursor is a point in a registry's history that a client may store and send back later. It is either a
 // change feed position (event IDs, ParamAfter, HeaderLastEventID) or a Raft log index (HeaderIndex,
-// ParamMinIndex). It includes the feed's incarnation (DESIGN 8), because a registry restored from a
+// ParamMinIndex). It includes the feed's incarnation, because a registry restored from a
 // backup reuses numbers for different entries.
 //
 // Its text form is <incarnation>.<number>, or "start" for the point before the first entry. A bare number is

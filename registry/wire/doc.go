@@ -1,4 +1,4 @@
-// Package wire is a registry's HTTP contract (DESIGN 10, 12), shared by servers and clients: paths, media
+// Package wire is a registry's HTTP contract, shared by servers and clients: paths, media
 // types, header names, limits, JSON bodies and problem documents. It has the only table of error kinds and
 // their HTTP statuses. It opens no connections and keeps no state. The server is node/api, and the client
 // is registry/client.

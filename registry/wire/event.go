@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Event is one change feed entry, as returned by GET /v1/events (DESIGN 8). An event about a passport
+// Event is one change feed entry, as returned by GET /v1/events. An event about a passport
 // identifies it only by its subject key, so a reader must know the identifier to follow the passport. An
 // event about an organisation or a policy includes the whole signed object.
 //
@@ -34,10 +34,10 @@ type Event struct {
 	Operation string        `json:"operation,omitzero"` // the SD-JWT of an operation
 	Statement string        `json:"statement,omitzero"` // the JWS of a status or policy
 
-	// Only for a version of the root zone that the registry follows (DESIGN 14).
+	// Only for a version of the root zone that the registry follows.
 	Zone registry.ZoneVersion `json:"zone,omitzero"`
 
-	// Only for seals (DESIGN 11).
+	// Only for seals.
 	Root  string `json:"root,omitzero"`  // the root of the map of all earlier entries, as 64 hexadecimal digits
 	Epoch uint64 `json:"epoch,omitzero"` // the log's epoch
 }

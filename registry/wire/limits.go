@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The limits of the HTTP interface (DESIGN 12). They are part of the contract, and are published in
+// The limits of the HTTP interface. They are part of the contract, and are published in
 // the OpenAPI file or at PathRegistry. A server checks a body's size before parsing it.
 const (
 	MaxHeaderBytes  = 16 << 10                     // request line and headers together
@@ -31,7 +31,7 @@ const (
 	// MaxWait limits each wait during a request: for min_index, for a confirmation of leadership, for a
 	// write's outcome, for a published seal, and in a queue.
 	MaxWait = 10 * time.Second
-	// MaxStaleness is how old the data of a bounded read may be (DESIGN 9).
+	// MaxStaleness is how old the data of a bounded read may be.
 	MaxStaleness = registry.MaxStaleness
 	// Heartbeat is the longest interval between two writes on an event stream.
 	Heartbeat = 15 * time.Second

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The paths (DESIGN 12), except those of Submissions.
+// The paths, except those of Submissions.
 const (
 	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
 	PathRecords       = "/v1/records/"      // + DID
@@ -93,7 +93,7 @@ const StalenessUnknown = "unknown"
 
 // The query parameters.
 const (
-	ParamConsistency = "consistency" // bounded (default), linearizable or stale: DESIGN 9
+	ParamConsistency = "consistency" // bounded (default), linearizable or stale: registry/DESIGN.md
 	ParamMinIndex    = "min_index"   // a Cursor: wait until this node has applied that index
 	ParamAfter       = "after"       // exclusive: a Cursor (events), a seq (history) or next (organisations)
 	ParamLimit       = "limit"
@@ -115,7 +115,7 @@ const (
 	ParamStatus      = "status"
 )
 
-// Consistency says how fresh the response to a read must be (DESIGN 9).
+// Consistency says how fresh the response to a read must be.
 type Consistency string
 
 // The levels of consistency.

@@ -25,7 +25,7 @@ const ProblemBase = "https://dcann.org/problems/"
 // path that does not exist.
 const TypeBlank = "about:blank"
 
-// kinds is the only table of error kinds and their HTTP statuses (DESIGN 10). It is used in both directions.
+// kinds is the only table of error kinds and their HTTP statuses. It is used in both directions.
 // To map a status to a kind, the first matching row wins.
 var kinds = []struct {
 	kind   registry.Kind
@@ -114,7 +114,7 @@ type Problem struct {
 }
 
 // ProblemOf returns the problem document for err. An error that is neither a registry.Error nor a jws.Error
-// becomes an internal one without detail (DESIGN 10). The caller must log the cause.
+// becomes an internal one without detail. The caller must log the cause.
 func ProblemOf(err error) Problem {
 	var own *registry.Error
 	var form *jws.Error

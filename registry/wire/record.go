@@ -176,7 +176,7 @@ type Registry struct {
 	Country           registry.Country `json:"country"`
 	Version           string           `json:"version"`                     // of the software
 	LogOrigin         string           `json:"logOrigin,omitzero"`          // absent while no log is published
-	CheckpointKey     string           `json:"checkpointKey,omitzero"`      // note verifier key (DESIGN 11)
+	CheckpointKey     string           `json:"checkpointKey,omitzero"`      // note verifier key
 	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // of logs that a restore ended
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
@@ -198,7 +198,7 @@ type Registry struct {
 	Contact string `json:"contact,omitzero"`
 }
 
-// Timeline is the current incarnation of a registry's change feed (DESIGN 8). A new one starts after a
+// Timeline is the current incarnation of a registry's change feed. A new one starts after a
 // restore, or after a recovery that may have lost entries.
 type Timeline struct {
 	Epoch    uint64 `json:"number"`   // as in Cursor

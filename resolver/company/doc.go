@@ -1,4 +1,4 @@
-// Package company requests grants from passport holders, and uses them (DESIGN 7). It brings no storage engine, Raft or
+// Package company requests grants from passport holders, and uses them. It brings no storage engine, Raft or
 // web server with it.
 //
 //	request, err := c.Request(ctx, ask, time.Hour)       // keep it in the session; redirect to request.Link(wallet)

@@ -1,4 +1,4 @@
-// Package server is the server that dcann resolver runs (DESIGN 14). It fetches records from the registries of all countries,
+// Package server is the server that dcann resolver runs. It fetches records from the registries of all countries,
 // and verifies each against its registry's transparency log. It learns the registries' nodes and keys from the root zone, the
 // signed list of all countries.
 //

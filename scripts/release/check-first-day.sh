@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Types the commands of docs/guides/first-day.md on a laptop and three servers, each a machine of machine.sh, and checks the country.
-# TestFirstDayIsShort counts the commands. There is no internet, so Debian's packages are installed beforehand.
+# There is no internet, so Debian's packages are installed beforehand.
 #
 #   check-first-day.sh prepare      on the system of which check.sh then makes the four machines
 #   check-first-day.sh first_day    on the laptop, whose /root has the release first; it calls the other steps through ssh

@@ -1,5 +1,5 @@
 // Package repocheck checks what no single package can see of itself: which package imports which, and
-// their names (DESIGN 2); that the documents tell the truth; and that CI runs every test. It only reads files.
+// their names; that the documents tell the truth; and that CI runs every test. It only reads files.
 package repocheck
 
 import (
@@ -19,8 +19,7 @@ import (
 
 const module = "github.com/dcann/dcann/"
 
-// light lists the packages that third parties import. They must not get the modules in heavy with them
-// (DESIGN 2).
+// light lists the packages that third parties import. They must not get the modules in heavy with them.
 var (
 	light = []string{"registry/client", "registry/proof", "registry/wallet", "resolver", "resolver/company", "apps/gate"}
 	heavy = []string{
@@ -122,7 +121,7 @@ func (h importGraph) checkLight(t *testing.T, root, name string, seen map[string
 	for _, imported := range h[name].imports {
 		for _, prefix := range heavy {
 			if strings.HasPrefix(imported, prefix) {
-				t.Errorf("%s gets %s by way of %s: third parties import it without storage, Raft, web server or TUF (DESIGN 2)", root, imported, name)
+				t.Errorf("%s gets %s by way of %s: third parties import it without storage, Raft, web server or TUF", root, imported, name)
 			}
 		}
 		h.checkLight(t, root, imported, seen)

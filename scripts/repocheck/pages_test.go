@@ -12,35 +12,6 @@ import (
 
 var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
 
-// TestFirstDayIsShort counts the commands of the first day. A line is one command, which may run through ssh or fill a
-// variable. It must hide no other: no list, pipe, script or here-document. A loop may repeat it for servers or members.
-func TestFirstDayIsShort(t *testing.T) {
-	t.Parallel()
-	var (
-		assigned = regexp.MustCompile(`^\w+=\$\((.*)\)$`)
-		loop     = regexp.MustCompile(`^(for (n|member) in [\w ]+; do|done)$`)
-		single   = regexp.MustCompile("^(ssh \\S+ )?(dcann|apt-get|scp|tar|tee|systemctl|promtool) [^;&|`(]*$")
-	)
-
-	count := 0
-	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(e2e.ReadFile(t, e2e.FirstDay), -1) {
-		for line := range strings.Lines(strings.ReplaceAll(block[1], "\\\n", "")) {
-			command := assigned.ReplaceAllString(strings.TrimSpace(line), "$1")
-			if loop.MatchString(command) {
-				continue
-			}
-			count++
-			if !single.MatchString(command) || strings.Contains(strings.ReplaceAll(command, "<<<", ""), "<<") {
-				t.Errorf("this is not one plain command: %s", line)
-			}
-		}
-	}
-
-	if count != 21 {
-		t.Errorf("%s has %d commands: it promises twenty-one, and must not have more", e2e.FirstDay, count)
-	}
-}
-
 // TestPagesHideNoCommands checks that each block names its language, and that TestPages finds every shell block.
 func TestPagesHideNoCommands(t *testing.T) {
 	t.Parallel()

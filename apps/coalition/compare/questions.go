@@ -1,4 +1,4 @@
-// Package compare has the formats and the arithmetic of a comparison with peers (DESIGN 16.3): a coalition's questions,
+// Package compare has the formats and the arithmetic of a comparison with peers: a coalition's questions,
 // a member's answer, the signed table with its noise, and her rank in a group. Only fetch.go does I/O. Start reading at
 // questions.go.
 package compare

@@ -1,5 +1,5 @@
 // Package history judges what the clients of a registry saw. It asks whether one registry that does one thing
-// at a time, and keeps what it acknowledged, could have given the same answers (DESIGN 9).
+// at a time, and keeps what it acknowledged, could have given the same answers.
 //
 // It judges one Subject at a time: a passport and all Events about it. Subjects have to be short, so that
 // each is judged in milliseconds. There are three checks:

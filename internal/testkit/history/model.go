@@ -37,7 +37,7 @@ const (
 	alien = 255
 )
 
-// model is a registry of one passport (DESIGN 6). A known operation gets its first result again. An operation
+// model is a registry of one passport. A known operation gets its first result again. An operation
 // that builds on the head becomes the head. Everything else is refused and changes nothing.
 var model = porcupine.Model{
 	Init:  func() any { return chain("") },

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxClockOffset is how far the clock of a proposing node may be off (DESIGN 6, rule 5).
+// maxClockOffset is how far the clock of a proposing node may be off.
 const maxClockOffset = 5 * time.Second
 
 // Timely reports whether an acknowledged operation has the right registry time. This is the time of the

@@ -1,4 +1,4 @@
-// Package trees stores the Merkle log and the Merkle map of a registry (DESIGN 11) in the state's Pebble database.
+// Package trees stores the Merkle log and the Merkle map of a registry in the state's Pebble database.
 // Package merkle computes the trees; this package writes and reads their rows.
 //
 // The log has one leaf for each journal entry. The map has one value for each subject, such as a record or a strand.

@@ -48,7 +48,7 @@ func (c HighWater) Merge(proved HighWater) (HighWater, error) {
 	switch {
 	case proved.Count < c.Count && proved.Epoch <= c.Epoch:
 		return c, ErrBehind
-	case proved.Iat != 0 && proved.Iat < c.Iat: // a replay (DESIGN 6); auditors cannot detect it from the log's leaves
+	case proved.Iat != 0 && proved.Iat < c.Iat: // a replay; auditors cannot detect it from the log's leaves
 		return c, fmt.Errorf("the registry has logged an outdated statement again: "+
 			"the provider's statement about a strand is %d s older than one that was proved before", c.Iat-proved.Iat)
 	}

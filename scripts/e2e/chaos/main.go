@@ -1,6 +1,6 @@
 // Chaos runs a registry of three voting nodes and a read replica as real processes. Clients write and read at
 // all of them. Meanwhile chaos kills, freezes and cuts off nodes, and fills their disks. Then it judges what
-// the clients saw (DESIGN 9):
+// the clients saw:
 //
 //   - Was every passport linearizable?
 //   - Was anything lost that had been acknowledged?

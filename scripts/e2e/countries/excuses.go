@@ -20,7 +20,7 @@ const (
 	lostChange                   // a passport, in a restore
 	lied                         // a country
 	suspended                    // a country; also one that has left, for ever
-	providerChanged              // a country; only for strands, and only in an outage (DESIGN 14)
+	providerChanged              // a country; only for strands, and only in an outage
 	resolverDown
 	gateDown
 )
@@ -173,7 +173,7 @@ func (s situation) excusesGate(err error) bool {
 	return false
 }
 
-// excusesRead judges a refused read under a grant that stands, by the tables of DESIGN 7. Nothing shows when the gate
+// excusesRead judges a refused read under a grant that stands, by the tables of apps/DESIGN.md. Nothing shows when the gate
 // has proved the passport last, so the excuses end after fixed times.
 func (s situation) excusesRead(err error) bool {
 	switch since := s.asked.Add(-noticed); grant.ReasonOf(err) {

@@ -1,5 +1,5 @@
 // Hostile runs a registry of three real nodes and measures what an honest client gets. Then it measures the
-// same while thousands of hostile clients of every sort attack the nodes (DESIGN 9, rule 9). The run fails if
+// same while thousands of hostile clients of every sort attack the nodes. The run fails if
 // the honest client is refused or gets much slower, if the leader changes, or if a node uses more memory than
 // allowed.
 //

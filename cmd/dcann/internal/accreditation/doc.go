@@ -1,3 +1,3 @@
-// Package accreditation is an operator's work on applications (DESIGN 6): the queue, the checks of names and domains,
+// Package accreditation is an operator's work on applications: the queue, the checks of names and domains,
 // and the file in which decisions go to an offline key. It only reads records and sends statuses. Start at queue.go.
 package accreditation

@@ -23,7 +23,7 @@ type DiffersRequest struct {
 }
 
 // Comparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without it, a node
-// with a wrong state would serve wrong answers unnoticed (DESIGN 9, rule 8).
+// with a wrong state would serve wrong answers unnoticed.
 //
 // The leader compares periodically (this file) and when an operator asks (check.go). Comparer is safe for concurrent use.
 type Comparer struct {

@@ -30,7 +30,7 @@ type Watchdog struct {
 
 // Run fails the node when a write to the Raft log hangs. It returns when the node closes.
 //
-// A leader whose disk hangs keeps sending heartbeats, so no other node would stand for election (DESIGN 9). The only voter
+// A leader whose disk hangs keeps sending heartbeats, so no other node would stand for election. The only voter
 // keeps running, because no other node could take over.
 func (w *Watchdog) Run() {
 	detector := stallDetector{timeout: w.StallTimeout}

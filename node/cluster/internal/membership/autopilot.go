@@ -35,7 +35,7 @@ const (
 )
 
 // Autopilot runs hashicorp/raft-autopilot while this node leads. It promotes nonvoters that have caught up, and removes voters
-// that have been silent for RemoveDeadAfter (DESIGN 9).
+// that have been silent for RemoveDeadAfter.
 type Autopilot struct {
 	Settings
 	RemoveDeadAfter time.Duration // 0 or negative: never

@@ -20,7 +20,7 @@ import (
 // that many takes a fraction of a second.
 const maxUnlogged = 8192
 
-// CheckClusterVersion returns nil if the leader may raise the level (DESIGN 8). ownUnlogged is the number of the leader's own unlogged
+// CheckClusterVersion returns nil if the leader may raise the level. ownUnlogged is the number of the leader's own unlogged
 // entries; the other members state theirs in their reports.
 //
 // Every member must have reported recently that its release supports the level. A member that does not would stop at the

@@ -1,4 +1,4 @@
-// Package publish makes the signed checkpoints of the registry's transparency log (DESIGN 11). In this package, "the log" is
+// Package publish makes the signed checkpoints of the registry's transparency log. In this package, "the log" is
 // that Merkle log and not the Raft log.
 //
 // On the leader, one goroutine repeats these steps:

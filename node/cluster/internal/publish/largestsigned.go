@@ -19,7 +19,7 @@ import (
 const FoundingIndex = 1
 
 // largestSigned asks all voters for the largest checkpoint that they have signed in an epoch of the log. A new epoch begins when
-// the registry is restored or recovered (DESIGN 11). known is false unless the answers are certain to be complete.
+// the registry is restored or recovered. known is false unless the answers are certain to be complete.
 //
 // The current voters may not be the only nodes that have signed: a signer may since have been removed, or have lost its disk and
 // rejoined. Both events change the Raft configuration. So the answers are complete in two cases. Either the configuration has

@@ -12,7 +12,7 @@ import (
 
 // Objections stops the signing of the registry's Merkle log while a witness objects to it. Witnesses are external servers that
 // cosign the log's checkpoints (its signed size and root hash). A witness objects by stating that it has cosigned a checkpoint
-// which this log lacks, as happens when all of the registry's disks were rolled back (DESIGN 11).
+// which this log lacks, as happens when all of the registry's disks were rolled back.
 //
 // An objection is proven if the witness has presented that checkpoint with the registry's own signature. An operator may overrule
 // an unproven one. An objection that is not overruled is said to stand.

@@ -139,7 +139,7 @@ func (s *Sealer) dryRun() error {
 	return fmt.Errorf("%w: restore a backup", s.dryRunErr)
 }
 
-// logZone appends a new version of the root zone to the Merkle log (DESIGN 14). After a failure, the next call tries again.
+// logZone appends a new version of the root zone to the Merkle log. After a failure, the next call tries again.
 func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	published := s.State.Log().Published()
 	if s.Zone == nil || published == nil {

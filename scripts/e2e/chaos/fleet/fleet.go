@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Country is the registry's country. No real country has this code (DESIGN 3).
+// Country is the registry's country. No real country has this code.
 const Country = registry.Country("xa")
 
 // Voters is the number of founding members. The node after them is the replica.

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// MaxOperations is how many operations a passport may have within an hour (DESIGN 6, rule 7). The desks stay
+// MaxOperations is how many operations a passport may have within an hour. The desks stay
 // within it. So a refusal because of a quota is always wrong.
 const MaxOperations = 10
 

@@ -45,7 +45,7 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 	return nil
 }
 
-// By how much a clock is wrong, at least and at most. Up to 5 s are allowed (DESIGN 6, rule 5).
+// By how much a clock is wrong, at least and at most. Up to 5 s are allowed.
 const (
 	leastWrong = 6 * time.Second
 	mostWrong  = 10 * 365 * 24 * time.Hour

@@ -75,8 +75,7 @@ func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []st
 const StrandYesHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
 // CheckProvider refuses an id that is no provider, because nobody could accept a strand whose provider is mistyped. With --yes it
-// only warns, because a provider may register later. A provider in a country to which the registry cannot refer is allowed
-// (DESIGN 14).
+// only warns, because a provider may register later. A provider in a country to which the registry cannot refer is allowed.
 func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) error {
 	var problem string
 	r, err := at.Record(ctx, id)

@@ -185,8 +185,7 @@ func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time
 	return time.Now()
 }
 
-// problemOf names an answer without success: its status and, if the body has one, the kind of problem
-// (DESIGN 10).
+// problemOf names an answer without success: its status and, if the body has one, the kind of problem.
 func problemOf(status int, body []byte) string {
 	var problem wire.Problem
 	if json.Unmarshal(body, &problem) != nil {

@@ -12,7 +12,7 @@ import (
 // acceptanceSender sends statements to the registries of their passports. It is safe for concurrent use.
 type acceptanceSender struct{ client.AcceptanceSender }
 
-// submit sends a statement. If the registry does not know the provider, it gets the provider's bundle too (DESIGN 14).
+// submit sends a statement. If the registry does not know the provider, it gets the provider's bundle too.
 func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
 	said, err := registry.ParseAcceptance(statement)
 	if err != nil {

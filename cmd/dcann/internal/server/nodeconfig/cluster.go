@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// addCluster adds the flags of a node in a cluster (DESIGN 9).
+// addCluster adds the flags of a node in a cluster.
 func (s *Settings) addCluster(f *pflag.FlagSet) {
 	c := &s.Config
 	f.StringVar(&c.NodeListen, "node-listen", "", "listen address for peers (mutual TLS), host:port; without it, the node runs standalone")
