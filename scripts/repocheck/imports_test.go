@@ -81,9 +81,7 @@ func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[str
 // below reports whether a package is dir, or lies in it.
 func below(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
 
-func isHarness(name string) bool {
-	return below(name, "scripts") || below(name, "scripts/e2e") || below(name, "scripts/repocheck")
-}
+func isHarness(name string) bool { return below(name, "scripts") }
 
 // TestProductDoesNotImportTestCode keeps the test kit out of the product, and the suites and scripts/ out of the product's tests.
 func TestProductDoesNotImportTestCode(t *testing.T) {
@@ -104,7 +102,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 	for name, p := range readImportGraph(t, e2e.Root()) {
 		for _, imported := range p.imports {
 			if isKit(imported) && !isKit(name) && !isHarness(name) {
-				t.Errorf("%s imports %s: only tests, scripts/e2e and scripts/ may use the test kit", name, imported)
+				t.Errorf("%s imports %s: only tests and scripts/ may use the test kit", name, imported)
 			}
 		}
 	}

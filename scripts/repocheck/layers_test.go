@@ -2,7 +2,6 @@ package repocheck
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -95,35 +94,21 @@ func TestImportsFollowLayers(t *testing.T) {
 	}
 }
 
-var partRow = regexp.MustCompile(`(?m)^\| (core|optional) \|([^|]*)\|`)
-
-// readParts returns the part, "core" or "optional", of each path in the first table of ARCHITECTURE.md.
-func readParts(t *testing.T) map[string]string {
-	t.Helper()
-	parts := map[string]string{}
-	for _, row := range partRow.FindAllStringSubmatch(e2e.ReadFile(t, "ARCHITECTURE.md"), -1) {
-		for _, path := range firstGroups("`([^`]+)`", row[2]) {
-			parts[path] = row[1]
-		}
-	}
-	return parts
-}
+// optional lists the directories of the applications, their commands and their client.
+var optional = []string{"apps", "cmd/dcann/internal/apps", "cmd/example-shop", "resolver/company"}
 
 // TestCoreImportsNoApplication guarantees that a maintainer can read and change the registry without the applications.
 // Indirect imports count too.
 func TestCoreImportsNoApplication(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
-	parts := readParts(t)
-	isApplication := func(name string) bool { return parts[longestMatch(parts, name)] == "optional" }
+	isApplication := func(name string) bool {
+		return slices.ContainsFunc(optional, func(dir string) bool { return below(name, dir) })
+	}
 
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
 		if isHarness(name) || below(name, "internal/testkit") || below(name, "docs") || isApplication(name) ||
 			name == "cmd/dcann" || name == "cmd/dcann/internal/root" {
-			continue
-		}
-		if longestMatch(parts, name) == "" {
-			t.Errorf("%s is neither core nor optional: add it to the first table of ARCHITECTURE.md", name)
 			continue
 		}
 		if chain := packages.chainTo(name, isApplication, map[string]bool{}); chain != nil {

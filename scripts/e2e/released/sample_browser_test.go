@@ -32,7 +32,7 @@ const browserWallet = `
 import { deepStrictEqual as same } from 'node:assert';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 const [tree, url] = process.argv.slice(1);
-const model = tree + '/apps/webwallet/page/model/';
+const model = ['/apps', '/internal/apps'].map((apps) => tree + apps + '/webwallet/page/model/').find(existsSync);
 const client = await import(tree + '/registry/client/js/index.js');
 const keys = await client.deriveDeviceKeys(new Uint8Array(32).fill(7));
 const device = { decoys: keys.decoys };
