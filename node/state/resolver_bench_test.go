@@ -38,12 +38,14 @@ func BenchmarkLongHistory(b *testing.B) {
 				_, err := r.Find(b.Context(), string(id), resolver.Query{Fresh: true})
 				must(b, err)
 			}
-			taken := heapGrowth(long, prove)
-			b.Logf("a long history takes %d KiB, and is estimated at %d KiB", taken>>10, sizeOf(b, r, long[0])>>10)
-
 			b.Run("prove", func(b *testing.B) { compareCPU(b, long, short, prove) })
 			b.Run("prove one", func(b *testing.B) { compareCPU(b, long[:1], short[:1], prove) })
 			b.Run("page", func(b *testing.B) { compareCPU(b, long, short, pageViewer(b, n, r)) })
+
+			// This comes last, because the store's compactions also change the heap at first.
+			estimate := sizeOf(b, r, long[0])
+			freed := -heapGrowth(long, func(id registry.ID) { must(b, r.Forget(id)) })
+			b.Logf("Forget frees %d KiB of a long history, whose size is estimated at %d KiB", freed>>10, estimate>>10)
 		})
 	}
 }
