@@ -95,8 +95,8 @@ slow_under_race=(
 # whose tests run all commands.
 short_race() {
   local packages slow shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
-  mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!scripts/e2e' ':!internal/testkit' |
-    xargs grep -lE "$shares" | xargs dirname | sort -u)
+  mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/testkit' \
+    ':!apps/gate/gatetest' ':!apps/storage/storagetest' | xargs grep -lE "$shares" | xargs dirname | sort -u)
   slow=$(printf '%s\n' "${slow_under_race[@]}" | paste -sd '|')
 
   # Collecting garbage less often saves up to a seventh of a package's processor time.
@@ -111,7 +111,7 @@ whole_race() {
 # A statement counts as covered if a test of any package runs it. A failed test fails the suite, but only after the report.
 whole_cover() {
   local product failed=0
-  product=$(go list ./... | grep -vE '/(docs|scripts|internal/(e2e|repocheck|testkit))(/|$)' | paste -sd ,)
+  product=$(go list ./... | grep -vE '/(docs|scripts|testkit|gatetest|storagetest)(/|$)' | paste -sd ,)
   in_memory go_test -covermode set -coverpkg "$product" -coverprofile "$work/cover.out" ./... || failed=1
 
   merge_profile "$work/cover.out" >cover.out

@@ -38,7 +38,7 @@ var (
 	// otherFunctions are in those files, and no part of verifying a bundle.
 	otherFunctions = []string{"Extends", "Prefix", "Open", "everOf", "formerLog", "completeFormerLogs", "successor"}
 
-	errorExpression = regexp.MustCompile(`^(err$|unsigned$|because\{|(wrong|missing|rewritten|checkErased|\w+\.Errorf|cmp\.Or)\()`)
+	errorExpression = regexp.MustCompile(`^(err$|unsigned$|reasonError\{|(wrong|missing|rewritten|checkErased|\w+\.Errorf|cmp\.Or)\()`)
 
 	disabledCheck string
 	failedChecks  []string

@@ -89,7 +89,7 @@ func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 // where anybody may write. It keeps its files in a directory.
 func Solid(t testing.TB) (base string) {
 	t.Helper()
-	const program = "internal/testkit/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
+	const program = "apps/storage/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
 	root := proc.Output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}"))
 	server := filepath.Join(strings.TrimSpace(root), program)
 	if _, err := os.Stat(server); err != nil {

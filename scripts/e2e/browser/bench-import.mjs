@@ -114,9 +114,9 @@ test(
     const tenthCount = Math.ceil(count / 10)
     await writeHistory(tenth, tenthCount)
 
-    // Serves the client's modules, and at any other path a page with a file input.
+    // Serves the importer and the client, and at any other path a page with a file input.
     const server = createServer(({ url }, response) => {
-      if (!/^\/registry\/client\/js\/(import\/)?[\w-]+\.js$/.test(url)) {
+      if (!/^\/(apps\/importer|registry\/client\/js(\/lib)?)\/[\w.-]+\.js$/.test(url)) {
         return response
           .writeHead(200, { 'content-type': 'text/html', 'content-security-policy': policy })
           .end('<input type=file>')

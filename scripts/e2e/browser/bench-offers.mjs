@@ -111,7 +111,8 @@ test(
 
     // Serves the client's modules, the list of offers, and at any other path an empty page.
     const server = createServer(({ url }, response) => {
-      if (!/^\/registry\/client\/js\/\w+\.js$/.test(url)) return response.end(url === '/v1/offers' ? list : '')
+      if (!/^\/registry\/client\/js\/(lib\/)?[\w.-]+\.js$/.test(url))
+        return response.end(url === '/v1/offers' ? list : '')
       return response
         .setHeader('content-type', 'text/javascript')
         .end(readFileSync(new URL(`../../..${url}`, import.meta.url)))

@@ -31,8 +31,8 @@ func nextRelease(t *testing.T) (program string) {
 	replace := map[string]string{}
 	for path, change := range map[string]struct{ from, to string }{
 		"registry/payload.go": {"type recordJSON struct {\n", "type recordJSON struct {\n\tMotto, Forgotten *string\n"},
-		"node/state/level.go": {"var additions = []addition{", `var additions = []addition{
-	{MaxLevel, "record.Motto", func(object any) bool {
+		"node/state/version.go": {"var additions = []addition{", `var additions = []addition{
+	{MaxClusterVersion, "record.Motto", func(object any) bool {
 		op, ok := object.(*registry.Operation)
 		return ok && strings.Contains(string(op.RecordJSON()), "Motto")
 	}},
@@ -52,7 +52,8 @@ func nextRelease(t *testing.T) (program string) {
 			t.Fatalf("%s no longer contains %q: update this test's patch", path, change.from)
 		}
 
-		next = strings.Replace(next, fmt.Sprintf("MaxLevel   = %d", state.MaxClusterVersion), fmt.Sprintf("MaxLevel   = %d", state.MaxClusterVersion+1), 1)
+		next = strings.Replace(next, fmt.Sprintf("MaxClusterVersion   = %d", state.MaxClusterVersion),
+			fmt.Sprintf("MaxClusterVersion   = %d", state.MaxClusterVersion+1), 1)
 		next = strings.Replace(next, "import (\n\t\"fmt\"\n", "import (\n\t\"fmt\"\n\t\"strings\"\n", 1)
 		replace[path] = filepath.Join(dir, strings.ReplaceAll(filepath.Base(path), ".go", ".next"))
 		if err := os.WriteFile(replace[path], []byte(next), 0o600); err != nil {

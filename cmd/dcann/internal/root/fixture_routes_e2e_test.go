@@ -25,6 +25,7 @@ var (
 // that new routes are found automatically. False positives do no harm: they test unknown paths.
 func findRoutes(t *testing.T) (routes []string) {
 	t.Helper()
+	notProduct := []string{".git", "node_modules", "testdata", "testkit", "gatetest", "storagetest", "scripts"}
 	var files []*ast.File
 	err := filepath.WalkDir("../../../..", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -32,7 +33,7 @@ func findRoutes(t *testing.T) (routes []string) {
 		}
 
 		switch name := entry.Name(); {
-		case entry.IsDir() && slices.Contains([]string{".git", "node_modules", "testdata", "testkit", "e2e", "scripts"}, name):
+		case entry.IsDir() && slices.Contains(notProduct, name):
 			return fs.SkipDir
 		case name == "openapi.yaml":
 			text, err := os.ReadFile(path)

@@ -1,4 +1,4 @@
-module github.com/dcann/dcann/internal/e2e/recipes/testdata/stock
+module github.com/dcann/dcann/scripts/e2e/recipes/testdata/stock
 
 go 1.26.0
 
