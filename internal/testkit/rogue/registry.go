@@ -121,6 +121,15 @@ func (r *Registry) vault(url string) *registry.Record {
 	}
 }
 
+// PassportOf returns the record of a passport with these rotation keys and no strands.
+func PassportOf(keys ...jws.PrivateKey) *registry.Record {
+	r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
+	for _, k := range keys {
+		r.Rotation = append(r.Rotation, k.Public().Multikey())
+	}
+	return r
+}
+
 func (r *Registry) passport() *registry.Record {
 	return &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{r.key.Public().Multikey()},

@@ -6,18 +6,8 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
-
-// passportOf returns the record of a passport with these rotation keys and no strands.
-func passportOf(keys ...jws.PrivateKey) *registry.Record {
-	r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
-	for _, k := range keys {
-		r.Rotation = append(r.Rotation, k.Public().Multikey())
-	}
-	return r
-}
 
 // privateFile returns a new file with this text and the mode 0600.
 func privateFile(t *testing.T, text string) string {

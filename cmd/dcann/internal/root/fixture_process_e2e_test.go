@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 )
@@ -83,7 +84,7 @@ func writePassport(ctx context.Context, c *client.Client, changes int, each func
 	content := registry.Content{Act: registry.Create, Country: "xz"}
 	for range 1 + changes {
 		content.Iat = time.Now().Unix()
-		content.Record = passportOf(key)
+		content.Record = rogue.PassportOf(key)
 		op, err := content.Sign(key)
 		if err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -264,7 +265,7 @@ func testExpiredEntry(t *testing.T, p *person) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, err := wallet.Create("xz", passportOf(key)).Letter(key, time.Now().Add(-time.Hour))
+	old, err := wallet.Create("xz", rogue.PassportOf(key)).Letter(key, time.Now().Add(-time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

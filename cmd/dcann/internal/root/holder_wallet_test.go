@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/holder/sheet"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -324,7 +325,7 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
 			Visibility: registry.Granted})
 		m.check(err)
-		d := wallet.Create("xz", passportOf(key))
+		d := wallet.Create("xz", rogue.PassportOf(key))
 		for len(d.Record.Strands) < registry.MaxStrands-1 {
 			d.Record.Strands = append(d.Record.Strands, registry.NewDecoy())
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -104,7 +105,8 @@ func awaitRefusal(t *testing.T, try func() error) (err error) {
 func expectUnavailable(t *testing.T, node *nodeProcess) {
 	t.Helper()
 	key := testkit.Key()
-	op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: passportOf(key)}.Sign(key)
+	content := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: rogue.PassportOf(key)}
+	op, err := content.Sign(key)
 	if err != nil {
 		t.Fatal(err)
 	}

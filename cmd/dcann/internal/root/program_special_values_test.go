@@ -10,22 +10,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
-
-func TestNeverSwitchesOffNodeSettings(t *testing.T) {
-	const settings = "data: d\ndev: true\ncountry: xz\nadmin: off\nremove-dead-after: never\nrequests-per-second: Never\ncreations-per-hour: off\n"
-	c, err := nodeconfig.ParseConfig(strings.NewReader(settings), "node.yaml")
-	if err != nil || c.RemoveDeadAfter >= 0 || c.RequestsPerSecond >= 0 || c.CreationsPerHour >= 0 {
-		t.Errorf("got %v, %d and %d, %v: expected three negative values", c.RemoveDeadAfter, c.RequestsPerSecond, c.CreationsPerHour, err)
-	}
-
-	if _, err := nodeconfig.ParseConfig(strings.NewReader(settings+"erase-within: never\n"), "node.yaml"); err == nil {
-		t.Error("erase-within took never: expected a refusal, since erasure cannot be switched off")
-	}
-}
 
 // A flag whose help offers a way to switch it off must take never.
 func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {

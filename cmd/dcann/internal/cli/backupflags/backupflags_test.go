@@ -1,9 +1,10 @@
-package root
+package backupflags
 
 import (
 	"bytes"
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,14 +14,13 @@ import (
 	"filippo.io/age/armor"
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
 )
 
 func saveWithFlags(t *testing.T, stdout io.Writer, from backups.Source, flags ...string) error {
-	var output backupflags.Output
+	var output Output
 	c := new(cobra.Command)
 	output.AddTo(c)
 	if err := c.ParseFlags(flags); err != nil {
@@ -44,7 +44,9 @@ func newAgeIdentity(t *testing.T) *age.X25519Identity {
 
 func tempFileWith(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "file")
-	writeText(t, path, text)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	return path
 }
 
@@ -97,7 +99,7 @@ func TestEachRecipientOpensTheBackup(t *testing.T) {
 	}
 
 	for identity, backup := range map[string]io.Reader{first.String(): &binary, second.String(): &armored} {
-		in := backupflags.Identities{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, process.BackupSettings{})
+		in := Identities{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, process.BackupSettings{})
 		r, err := in.Open(t.Context(), "-")
 		if err != nil {
 			t.Fatal(err)
@@ -110,7 +112,7 @@ func TestEachRecipientOpensTheBackup(t *testing.T) {
 }
 
 func TestEmptyRehearseFlagStartsNoRealRestore(t *testing.T) {
-	var restore backupflags.Restore
+	var restore Restore
 	c := new(cobra.Command)
 	restore.AddTo(c)
 	if err := c.ParseFlags([]string{"--rehearse", ""}); err != nil {
