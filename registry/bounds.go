@@ -100,7 +100,7 @@ type Bounds struct {
 // names. Two uses are the same if they have the same purposes, classes and bounds, in any order. Either record
 // may be nil. The result shares memory with inForce.
 //
-// It does not look at the organisation's standing: an accredited use counts only while that is OrgActive.
+// It does not look at the organisation's status: an accredited use counts only while that is OrgActive.
 func AccreditedUses(inForce, named *Record) []Purpose {
 	if inForce == nil || named == nil {
 		return nil

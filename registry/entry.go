@@ -4,9 +4,9 @@ package registry
 // its name (wire.Event).
 type EntryType uint8
 
-// The types of journal entries. Types 16 to 19 say that the standing of an organisation is new.
+// The types of journal entries. Types 16 to 19 say that the status of an organisation is new.
 // Status statements cause 16 to 18. An operation causes EntryPending or EntryActive if it creates an
-// organisation or changes its standing. No entries of types 48 to 50 are made yet.
+// organisation or changes its status. No entries of types 48 to 50 are made yet.
 const (
 	EntryCreate     EntryType = 1
 	EntryUpdate     EntryType = 2

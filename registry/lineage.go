@@ -70,7 +70,7 @@ type Env struct {
 	Clock  Millis // the leader's clock, which iat is compared with; 0 means Now
 	Policy *Policy
 
-	// CountUndone keeps undone operations in the quotas, as a registry below level 7 does.
+	// CountUndone keeps undone operations in the quotas, as a registry below cluster version 7 does.
 	CountUndone bool
 
 	// InForce is the record in force. It is nil for a create and for an erased record.
@@ -100,7 +100,7 @@ func (v Verified) Next() Lineage { return v.next }
 // Undone returns the operations that a recover took off the stack, oldest first.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
-// Check judges op against the lineage l of its record, in the order of registry/DESIGN.md from status 421 on. l is nil
+// Check judges op against the lineage l of its record, in the order given in registry/DESIGN.md from status 421 on. l is nil
 // if there is no such record. ParseOperation has checked the form before. The caller must also look for op
 // among the known operations (status 200), after CheckHome and before Check. Check does no I/O except through
 // env.

@@ -10,8 +10,8 @@ import (
 )
 
 // A passport moves to another country in three steps. Its holder signs a transfer, which a
-// stronger key can undo. When the recovery window is over, the donor closes the passport. The holder then
-// brings the proof of that to the recipient, with an Arrival. Between the last two steps nobody can change
+// stronger key can undo. When the recovery window is over, the source closes the passport. The holder then
+// brings the proof of that to the destination, with an Arrival. Between the last two steps nobody can change
 // it.
 
 // Limits of moves.
@@ -27,8 +27,8 @@ const (
 type Move struct {
 	Seq     uint64 // of the transfer
 	To      Country
-	Closed  Millis // registry time of the donor; 0 while the donor is still the home
-	Arrived Millis // registry time of the recipient; 0 until then, and at the donor
+	Closed  Millis // registry time of the source; 0 while the source is still the home
+	Arrived Millis // registry time of the destination; 0 until then, and at the source
 }
 
 // LastMove returns the newest move, or the zero Move. l can be nil.
@@ -39,7 +39,7 @@ func (l *Lineage) LastMove() Move {
 	return l.Moves[len(l.Moves)-1]
 }
 
-// Leaving reports whether the head is a transfer that the donor has not closed yet. l can be nil.
+// Leaving reports whether the head is a transfer that the source has not closed yet. l can be nil.
 func (l *Lineage) Leaving() bool { return l.LastMove().To != "" && l.LastMove().Closed == 0 }
 
 // closedMoves returns the moves that can no longer be undone. l can be nil.
@@ -87,7 +87,7 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	}
 }
 
-// Close returns the lineage after the donor has closed the passport at now. The error's kind is Conflict.
+// Close returns the lineage after the source has closed the passport at now. The error's kind is Conflict.
 func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 	if !l.Leaving() {
 		return Lineage{}, Errorf(Conflict, "the passport is not moving to another country: without a transfer operation, "+
@@ -111,12 +111,12 @@ func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 // TypArrival is the JWS type of an Arrival.
 const TypArrival = "dcann-arrival+jwt"
 
-// ArrivalContent is the payload of a holder's request that the recipient take a closed passport.
+// ArrivalContent is the payload of a holder's request that the destination take a closed passport.
 type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
-	From Country `json:"from"` // the donor
-	Seal Digest  `json:"seal"` // root of the donor's map in the seal that proves the closing
+	From Country `json:"from"` // the source
+	Seal Digest  `json:"seal"` // root of the source's map in the seal that proves the closing
 	Iat  int64   `json:"iat"`
 }
 
@@ -174,10 +174,10 @@ func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 }
 
 // Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the
-// Policy of the recipient. The caller compares a.Seal with the proof of the closing.
+// Policy of the destination. The caller compares a.Seal with the proof of the closing.
 //
 // The error's kind is Conflict if the passport is not closed, Misdirected if it goes elsewhere, and
-// Unavailable while the recipient's time is before the donor's. Otherwise it is Invalid, Forbidden or
+// Unavailable while the destination's time is before the source's. Otherwise it is Invalid, Forbidden or
 // BadSignature.
 func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	switch {
@@ -258,7 +258,7 @@ func (l *Lineage) Steps() iter.Seq[Step] {
 	}
 }
 
-// Close records that the donor has closed the passport. The error is that of Lineage.Close.
+// Close records that the source has closed the passport. The error is that of Lineage.Close.
 func (r *Replay) Close(now Millis) error {
 	next, err := r.lineage.Close(now, r.Window())
 	if err == nil {
@@ -267,7 +267,7 @@ func (r *Replay) Close(now Millis) error {
 	return err
 }
 
-// Arrive records that the passport has arrived. Set the recipient's policy first. The error is that of
+// Arrive records that the passport has arrived. Set the destination's policy first. The error is that of
 // Lineage.Arrive.
 func (r *Replay) Arrive(a *Arrival, now Millis) error {
 	next, err := r.lineage.Arrive(a, Env{Home: r.home, Now: now, Policy: r.policy, InForce: r.InForce()})

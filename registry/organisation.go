@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// OrgStatus is the standing of an organisation in a registry.
+// OrgStatus says whether a registry accredits an organisation.
 type OrgStatus string
 
 // A new organisation is pending until a status makes it active. It is pending again while its identity is
@@ -29,7 +29,7 @@ type Accreditation struct {
 	Seq uint64
 }
 
-// EffectiveStatus derives the standing of an organisation from the statement in force and the record in force. named
+// EffectiveStatus derives the status of an organisation from the statement in force and the record in force. named
 // is the record that operation a.Seq carried, or nil if there was no active status.
 func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	switch {
@@ -54,7 +54,7 @@ type StatusEnv struct {
 	Named func(OpID) (seq uint64, r *Record, err error)
 }
 
-// Check judges s in the order of registry/DESIGN.md and returns the accreditation after it. The caller must look for s
+// Check judges s in the order given in registry/DESIGN.md and returns the accreditation after it. The caller must look for s
 // among the known statements first. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden,
 // BadSignature or Invalid. Another error of env.Named is returned as it is.
 func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, error) {

@@ -10,8 +10,8 @@ import (
 // TypPolicy is the JWS type of a signed policy.
 const TypPolicy = "dcann-policy+jwt"
 
-// Policy has the settings that all nodes of a registry share. It is replicated, versioned and signed (DESIGN
-// 8). Durations are in whole seconds, so that nodes cannot round them differently.
+// Policy has the settings that all nodes of a registry share. It is replicated, versioned and signed.
+// Durations are in whole seconds, so that nodes cannot round them differently.
 type Policy struct {
 	V              int            `json:"v"`       // version of this format: 1
 	Version        uint64         `json:"version"` // of the policy: 1, 2, 3, …

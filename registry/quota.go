@@ -18,7 +18,7 @@ type Counted struct {
 	Undone bool // of a deactivation: it counts only for the quota of deactivations
 }
 
-// count enforces the quotas of registry/DESIGN.md, and adds op to the counted operations. Two acts are exempt:
+// count enforces the quotas in registry/DESIGN.md, and adds op to the counted operations. Two acts are exempt:
 // a recover, because only a stronger key can undo it in turn, and an erase, because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour

@@ -157,7 +157,7 @@ func (p *randomHistory) drawContent(t *rapid.T, act Act) Content {
 	c.Prev = mostly(t, "prev", r.last().name, names...)
 	c.Seq = r.last().Seq + mostly(t, "seq", uint64(1), 2, 3)
 	if act == Recover {
-		at := rapid.IntRange(min(1, len(r.stack)-1), len(r.stack)-1).Draw(t, "standing")
+		at := rapid.IntRange(min(1, len(r.stack)-1), len(r.stack)-1).Draw(t, "in effect")
 		c.Undo = mostly(t, "undo", r.stack[at].name, names...)
 		if base := r.stack[at].base; base != nil && rapid.Bool().Draw(t, "back to the base") {
 			c.Record = base.Record
@@ -360,14 +360,14 @@ func (p *randomHistory) compare(t *rapid.T) {
 		}
 
 		// An operation is marked as undone exactly if it is not on the model's stack.
-		orgStatus := make(map[OpID]bool)
+		inEffect := make(map[OpID]bool)
 		for _, o := range r.stack {
-			orgStatus[o.name] = true
+			inEffect[o.name] = true
 		}
 
 		for i, a := range p.reg.Operations(id) {
-			if a.Undone == orgStatus[a.Operation.Name] || a.Operation.Name != r.accepted[i].name {
-				t.Fatalf("operation %d, undone %v: the model has %s standing %v", i, a.Undone, r.accepted[i].name, orgStatus)
+			if a.Undone == inEffect[a.Operation.Name] || a.Operation.Name != r.accepted[i].name {
+				t.Fatalf("operation %d, undone %v: the model has %s in effect: %v", i, a.Undone, r.accepted[i].name, inEffect)
 			}
 		}
 	}

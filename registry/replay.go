@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Replay is the history of one record. It judges signed objects one after the other by the rules of registry/DESIGN.md.
+// Replay is the history of one record. It judges signed objects one after the other by the rules in registry/DESIGN.md.
 // With it, a wallet verifies what a registry says before it signs the next operation, and predicts the
 // answer. Verifiers replay bundles in it, and tests compare the replicated state with it.
 //
@@ -109,7 +109,7 @@ func (r *Replay) Parse(raw []byte) (*Operation, error) {
 	})
 }
 
-// Apply judges op in the order of registry/DESIGN.md and appends it. now is the registry time of the entry, which must
+// Apply judges op in the order given in registry/DESIGN.md and appends it. now is the registry time of the entry, which must
 // never fall from call to call. After an error nothing has changed. The error's kind is one that
 // Lineage.Check lists.
 func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
@@ -147,7 +147,7 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	v, err = r.lineage.Check(op, Env{ // a past history can arrive in a registry of any level, so it has the oldest counts
+	v, err = r.lineage.Check(op, Env{ // a past history can arrive in a registry of any version, so it has the oldest counts
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },

@@ -2,7 +2,7 @@ package registry
 
 import "slices"
 
-// ApplyStatus judges s by the rules of registry/DESIGN.md and puts it in force. After an error nothing has changed. The
+// ApplyStatus judges s by the rules in registry/DESIGN.md and puts it in force. After an error nothing has changed. The
 // error's kind is one that Accreditation.Check lists.
 func (r *Replay) ApplyStatus(s *StatusStatement, now Millis) (Outcome, error) {
 	if err := r.home.Check(s.Sub, r.policy.Country); err != nil {
@@ -36,7 +36,7 @@ func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	return uint64(i), r.operations[i].Operation.Record, nil
 }
 
-// ApplyAcceptance judges a by the rules of registry/DESIGN.md and puts it in force. provider is the history of the
+// ApplyAcceptance judges a by the rules in registry/DESIGN.md and puts it in force. provider is the history of the
 // provider that signed a; it must not be nil. After an error nothing has changed. The error's kind is one
 // that AcceptanceState.Check lists.
 func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (Outcome, error) {
@@ -66,8 +66,8 @@ func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (O
 	return r.remember(Outcome{ID: a.Sub, Name: a.Name, Time: now}), nil
 }
 
-// Accreditation returns the status statement in force for an organisation, and the standing that follows from
-// it and from the record in force. For a passport, the standing is pending.
+// Accreditation returns the status statement in force for an organisation, and the effective status that follows from
+// it and from the record in force. For a passport, that is pending.
 func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 	if r.lineage == nil {
 		return Accreditation{}, OrgPending
@@ -80,12 +80,12 @@ func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 }
 
 // AccreditedUses returns the uses of the record in force that the last active status has confirmed. It is
-// empty unless both the record and its standing are active.
+// empty unless both the record and its effective status are active.
 func (r *Replay) AccreditedUses() []Purpose {
 	if _, status := r.Accreditation(); status != OrgActive || r.lineage.Status != Active {
 		return nil
 	}
-	named, _ := r.RecordAt(r.accreditation.Seq) // an active standing rests on it
+	named, _ := r.RecordAt(r.accreditation.Seq) // an active status rests on it
 	return AccreditedUses(r.InForce(), named)
 }
 

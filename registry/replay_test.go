@@ -25,7 +25,7 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 	}
 
 	if a, status := reg.Accreditation(id); a != (Accreditation{}) || status != OrgPending {
-		t.Errorf("unknown record: got accreditation %+v and standing %s, want none and pending", a, status)
+		t.Errorf("unknown record: got accreditation %+v and status %s, want none and pending", a, status)
 	}
 }
 

@@ -32,7 +32,7 @@ func (s *scene) wantAccreditedUses(want ...Purpose) {
 	}
 }
 
-// atVersion7 marks a history as one that registries of lower levels do not play.
+// atVersion7 marks a history as one that registries of lower cluster versions do not play.
 func atVersion7(run func(*scene)) func(*scene) {
 	return func(s *scene) {
 		s.file.ClusterVersion = 7

@@ -11,7 +11,7 @@ import (
 // "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
 
 // The scene's clock begins at start, counts milliseconds, and advances by a second with each accepted operation. The
-// create counts towards the quotas. file.Level = 7 marks a rule that holds only from cluster version 7 on.
+// create counts towards the quotas. file.ClusterVersion = 7 marks a rule that holds only from cluster version 7 on.
 var quotaScenarios = map[string]scenario{
 	"invalid_quota_hour": {"10 operations an hour; a recover still passes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))

@@ -199,7 +199,7 @@ func (c StatusContent) withIat(now Millis) StatusContent {
 func (s *scene) wantOrgStatus(want OrgStatus) {
 	s.Helper()
 	if _, got := s.reg.Accreditation(s.id); got != want {
-		s.Errorf("got standing %s, want %s", got, want)
+		s.Errorf("got status %s, want %s", got, want)
 	}
 }
 

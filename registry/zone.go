@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ZoneVersion names what the board has signed of the root zone. A registry logs each that it follows (DESIGN
-// 11, 14). So it shows if countries were given different zones.
+// ZoneVersion names what the board has signed of the root zone. A registry logs each that it follows.
+// So it shows if countries were given different zones.
 type ZoneVersion struct {
 	Root    RoleVersion `json:"root"`
 	Targets RoleVersion `json:"targets"`

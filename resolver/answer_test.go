@@ -88,7 +88,7 @@ func TestCachedAnswerOfNewerFormatIsIgnored(t *testing.T) {
 func TestCachedMoveWithoutClosingTimesIsOutdated(t *testing.T) {
 	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
 	if cached.outdated() {
-		t.Error("a purged donor's result is outdated, although it can have no closing times")
+		t.Error("a purged source's result is outdated, although it can have no closing times")
 	}
 
 	cached.Head = "transfer"

@@ -21,7 +21,7 @@ import (
 // was proved for a record, or for one of its strands (pointers to vaults) or their providers. A count that has risen reveals a
 // change that the answer lacks.
 //
-// Throughout, home is the registry of the country that is asked: its nodes, and the keys that are trusted for it. These keys
+// Throughout, reg is the registry of the country that is asked: its nodes, and the keys that are trusted for it. These keys
 // come from a trust file, or from the root zone, which is the signed list of all countries. An answer with an empty Status
 // proves that the record does not exist.
 
@@ -150,9 +150,9 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 	return nil, failure
 }
 
-// hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time, unless the country
+// hasUnexpired cheaply predicts whether unexpired would return an answer. It checks only the fetch time, unless the country
 // is followed.
-func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
+func (c *answerCache) hasUnexpired(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
 	ttl := c.options.Refresh
 	if c.fetcher.followers[country] != nil {

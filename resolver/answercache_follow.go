@@ -28,10 +28,10 @@ type ttlExtension struct {
 	Local []loggedAcceptance `json:"local,omitempty"`
 }
 
-// extensibleOf returns the data for extending an answer, or nil if the answer must expire as usual. A passport that has
+// ttlExtensionOf returns the data for extending an answer, or nil if the answer must expire as usual. A passport that has
 // moved away is excluded, because a purge changes its answer without adding a leaf. An answer affected by a restore is
 // excluded, because it also depends on what this resolver has stored.
-func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *ttlExtension {
+func (l *lookup) ttlExtensionOf(found *answer, a *proof.Answer) *ttlExtension {
 	if !l.followed || found.Status == "" || found.Status == registry.Moved || len(l.lost) > 0 {
 		return nil
 	}
@@ -76,32 +76,34 @@ func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 	return logChanges{state, decide(a.ownSubjects()), decide(a.providerSubjects())}
 }
 
-func (n logChanges) changed() bool { return n.own == follow.Changed || n.providers == follow.Changed }
+func (changes logChanges) changed() bool {
+	return changes.own == follow.Changed || changes.providers == follow.Changed
+}
 
 // extend advances a cached answer's proof and fetch time to the follower's last poll, if the log shows no change to the
 // record. The caller checks that the keys used by that poll are still trusted.
-func (c *answerCache) extend(a *answer, n logChanges) {
-	if n.state == nil || a.Extensible == nil || n.state.polled.Sub(a.fetched) >= a.followedLife() {
+func (c *answerCache) extend(a *answer, changes logChanges) {
+	if changes.state == nil || a.Extensible == nil || changes.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return
 	}
-	reg := n.state.reg
+	reg := changes.state.reg
 	sameSigners := bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers))
 	sameZone := a.Extensible.Zone == reg.trustVersion().zone.Targets.Version
 	if !sameSigners || !sameZone {
 		return
 	}
 
-	if n.own == follow.Unread {
+	if changes.own == follow.Unread {
 		c.fetcher.followers[a.country].want(a.Proof.Size)
 	}
-	providersKnown := n.providers == follow.Unchanged || n.providers == follow.Changed
-	if n.own != follow.Unchanged || !providersKnown {
+	providersKnown := changes.providers == follow.Unchanged || changes.providers == follow.Changed
+	if changes.own != follow.Unchanged || !providersKnown {
 		return
 	}
 
-	a.Proof = n.state.proof
-	if n.state.polled.After(a.fetched) {
-		a.fetched = n.state.polled
+	a.Proof = changes.state.proof
+	if changes.state.polled.After(a.fetched) {
+		a.fetched = changes.state.polled
 	}
 	if a.FinalAt < a.Proof.AsOf { // the recovery window has ended, which adds no leaf to the log
 		a.FinalAt = 0

@@ -29,9 +29,9 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 
 	// If the resolver follows this country's log, new log entries can invalidate the answer early, and their absence
 	// extends its TTL.
-	logChanges := c.fetcher.logChangesOf(a, s.stamp)
-	if logChanges.state != nil && !logChanges.state.doubt && logChanges.state.reg.trustVersion() == reg.trustVersion() {
-		c.extend(a, logChanges)
+	changes := c.fetcher.logChangesOf(a, s.stamp)
+	if changes.state != nil && !changes.state.doubt && changes.state.reg.trustVersion() == reg.trustVersion() {
+		c.extend(a, changes)
 	}
 
 	// A search asks all countries for one passport. It finds an absence in nearly every country, and its requests are rate-limited.
@@ -41,7 +41,7 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 	}
 
 	facts := c.factsOf(a, log, reg)
-	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, logChanges)
+	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, changes)
 	verdict, until := freshness.Decide(facts, limits)
 	if verdict != freshness.Fresh {
 		return nil
@@ -61,17 +61,17 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 	if a == nil {
 		return nil
 	}
-	logChanges := c.fetcher.logChangesOf(a, nil)
-	c.extend(a, logChanges) // so that its age counts from the last poll
+	changes := c.fetcher.logChangesOf(a, nil)
+	c.extend(a, changes) // so that its age counts from the last poll
 
 	facts := c.factsOf(a, log, reg)
 	if !c.servesInOutage(facts) { // the counts of such an answer must not be completed
 		return nil
 	}
-	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, logChanges)
+	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, changes)
 	if (facts.RecordChanged || facts.ProviderChanged) && a.Due != nil {
 		s.completeCounts(a) // a process may have crashed between writing the answer and its counts
-		facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, logChanges)
+		facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, changes)
 	}
 	if !c.servesInOutage(facts) {
 		return nil
@@ -117,7 +117,7 @@ func (a *answer) trustUnder(reg Registry) freshness.Trust {
 		return freshness.SameTrust
 	}
 
-	// If the user's trust file overrides the zone (demanded), the fingerprint must match exactly.
+	// If the user's trust file overrides the zone, the fingerprint must match exactly.
 	trusted := trustedKeyHashes(reg.Signers, a.Proof.Origin)
 	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
 	if reg.overridesZone || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {
@@ -148,9 +148,9 @@ func (c *answerCache) zoneOf(country registry.Country, reg Registry) freshness.Z
 
 // changesOf reports whether the record (including its strands) or a provider has changed since the answer was fetched.
 // It checks the stored counts and the followed log. An unreadable count is treated as a change to the record.
-func (s countryStore) changesOf(a *answer, n logChanges) (record, provider bool) {
+func (s countryStore) changesOf(a *answer, changes logChanges) (record, provider bool) {
 	own, all, err := a.sumCounts(s.entries)
 	counted := all != a.countSum
-	record = err != nil || counted && own != a.Own || n.own == follow.Changed
-	return record, counted || n.providers == follow.Changed
+	record = err != nil || counted && own != a.Own || changes.own == follow.Changed
+	return record, counted || changes.providers == follow.Changed
 }

@@ -28,7 +28,7 @@ func (r *Resolver) NewBatch(dids []string) *Batch {
 	// answers, and passports that are known to have moved.
 	b.prefetch.wanted = func(id registry.ID, fresh bool) bool {
 		home, err := r.home(id, nil)
-		return err == nil && home == id.Country() && (fresh || !r.answers.hasRecent(home, id))
+		return err == nil && home == id.Country() && (fresh || !r.answers.hasUnexpired(home, id))
 	}
 	return b
 }

@@ -17,8 +17,8 @@ import (
 // To detect rollbacks, the resolver stores a count for each subject (a record, or a passport's pointer to a vault): the
 // highest number of log entries that was proved for it. A cached answer is valid only while it matches the stored counts, but
 // a Cache has no transactions. Writing the counts first would invalidate the old answer before the new one exists. So a lookup
-// buffers its counts in lookup.pending, writes the answer with a copy of them, and then writes the counts. After a crash, the next
-// reader completes the writes from that copy.
+// buffers its counts in lookup.pending, writes the answer with a copy of them, and then writes the counts. After a crash, the
+// next reader completes the writes from that copy.
 
 // answerSaver caches an answer. asked is false for a record that was proved only as a side effect, such as a provider.
 type answerSaver func(a *answer, asked bool)

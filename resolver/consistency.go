@@ -19,8 +19,7 @@ import (
 //
 // A checkpoint arrives together with a seal (proof.Sealed): the log's last leaf, which states the time and the epoch. The
 // epoch rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its origin. Tiles
-// are blocks of a log's Merkle tree, from which consistency proofs are computed. A "lie" is misbehaviour that signed data
-// proves (audit.MisbehaviourError).
+// are blocks of a log's Merkle tree, from which consistency proofs are computed.
 
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {

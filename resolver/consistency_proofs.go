@@ -53,17 +53,17 @@ type treeHead struct {
 	root merkle.Hash
 }
 
-func headOf(c proof.Checkpoint) treeHead       { return treeHead{c.Size, c.Root} }
-func startOf(g wire.ConsistencyProof) treeHead { return treeHead{g.From.Size, g.From.Root} }
-func endOf(g wire.ConsistencyProof) treeHead   { return treeHead{g.Size, g.Root} }
+func headOf(c proof.Checkpoint) treeHead        { return treeHead{c.Size, c.Root} }
+func startOf(cp wire.ConsistencyProof) treeHead { return treeHead{cp.From.Size, cp.From.Root} }
+func endOf(cp wire.ConsistencyProof) treeHead   { return treeHead{cp.Size, cp.Root} }
 
 // add remembers a proof that has been verified.
-func (c *proofCache) add(g wire.ConsistencyProof) {
+func (c *proofCache) add(cp wire.ConsistencyProof) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	same := func(known wire.ConsistencyProof) bool {
-		return startOf(known) == startOf(g) && endOf(known) == endOf(g)
+		return startOf(known) == startOf(cp) && endOf(known) == endOf(cp)
 	}
 	if slices.ContainsFunc(c.consistencyProofs, same) {
 		return
@@ -71,7 +71,7 @@ func (c *proofCache) add(g wire.ConsistencyProof) {
 	if len(c.consistencyProofs) == consistencyProofsKept {
 		c.consistencyProofs = slices.Delete(c.consistencyProofs, 0, 1)
 	}
-	c.consistencyProofs = append(c.consistencyProofs, g)
+	c.consistencyProofs = append(c.consistencyProofs, cp)
 }
 
 // prefix returns the cached consistency proof from the given size to a tree head.
@@ -79,9 +79,9 @@ func (c *proofCache) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	for _, g := range c.consistencyProofs {
-		if endOf(g) == of && g.From.Size == size {
-			return g.From, true
+	for _, cp := range c.consistencyProofs {
+		if endOf(cp) == of && cp.From.Size == size {
+			return cp.From, true
 		}
 	}
 	return proof.Prefix{}, false
@@ -94,9 +94,9 @@ func (c *proofCache) extends(large, small treeHead) bool {
 
 	reached := []treeHead{small}
 	for i := 0; i < len(reached); i++ {
-		for _, g := range c.consistencyProofs {
-			if startOf(g) == reached[i] && !slices.Contains(reached, endOf(g)) {
-				reached = append(reached, endOf(g))
+		for _, cp := range c.consistencyProofs {
+			if startOf(cp) == reached[i] && !slices.Contains(reached, endOf(cp)) {
+				reached = append(reached, endOf(cp))
 			}
 		}
 	}
@@ -118,7 +118,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 		return audit.ComparePrefix(small, large, p)
 	}
 
-	step := fmt.Sprint("growth ", small.Size, small.Root, large.Size, large.Root)
+	step := fmt.Sprint("consistency ", small.Size, small.Root, large.Size, large.Root)
 	return l.runShared(ctx, step, func(ctx context.Context, l *lookup) error {
 		tiles, err := l.sharedTiles(ctx, large, small.Size)
 		if err != nil {

@@ -50,15 +50,15 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 
 				// An auditor can check the stored evidence.
 				evidence := rogue.Must(f.options.Cache.Get(Evidence, EvidenceKey(f.Origin, c.claim)))
-				lie, err := audit.Check(bytes.NewReader(evidence), rogue.Must(proof.ParseTrust([]byte(f.trustFile))))
-				if err != nil || lie.Evidence.Claim != c.claim || !reflect.DeepEqual(lie, e.Lie) {
-					f.Fatalf("the evidence proves %+v, %v, want %+v", lie, err, e.Lie)
+				misbehaviour, err := audit.Check(bytes.NewReader(evidence), rogue.Must(proof.ParseTrust([]byte(f.trustFile))))
+				if err != nil || misbehaviour.Evidence.Claim != c.claim || !reflect.DeepEqual(misbehaviour, e.Lie) {
+					f.Fatalf("the evidence proves %+v, %v, want %+v", misbehaviour, err, e.Lie)
 				}
 
 				// The log stays distrusted, even back on the honest branch and after a restart.
 				f.publish()
 				f.restart()
-				f.wantError(f.Vault, Unverifiable, lie.Detail)
+				f.wantError(f.Vault, Unverifiable, misbehaviour.Detail)
 			})
 		})
 	}

@@ -244,7 +244,7 @@ func newAddress(r *run) {
 	r.wantResults(r.load(5*time.Second, time.Minute), time.Minute)
 }
 
-// Without a fault, the resolver abandons a request only if a copy has made it needless.
+// Without a fault, the resolver abandons a request only if a hedge has made it needless.
 func slowNodes(r *run) {
 	burst := 15
 	if r.foreignProvider {
@@ -271,7 +271,7 @@ func slowNodes(r *run) {
 func unreachableCountry(r *run) {
 	const (
 		probes           = 4
-		requestsPerProbe = 3 * 3 * 4 // nodes × (record, policy, zone) × copies
+		requestsPerProbe = 3 * 3 * 4 // nodes × (record, policy, zone) × hedges
 	)
 	r.frontEnd = httpServer
 	r.workload = pick(r.random, steady, batches, mixed)

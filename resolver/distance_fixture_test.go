@@ -91,8 +91,8 @@ func (d *distant) publish() rogue.View {
 func withConsistencyProof(v rogue.View) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {
-			consistencyProof := wire.ConsistencyProof{Size: v.Size, Root: v.Root, From: rogue.Must(v.Prefix(known, v))}
-			w.Header().Set(wire.HeaderGrowth, consistencyProof.String())
+			cp := wire.ConsistencyProof{Size: v.Size, Root: v.Root, From: rogue.Must(v.Prefix(known, v))}
+			w.Header().Set(wire.HeaderGrowth, cp.String())
 		}
 		v.ServeHTTP(w, r)
 	}

@@ -184,7 +184,7 @@ func TestNodeFailsOnSilenceOrAfterTotal(t *testing.T) {
 	}{
 		"slow":      {500 * time.Millisecond, 0},
 		"trickling": {1900 * time.Millisecond, GenerousTimeout},
-		"silent":    {time.Hour, 5400 * time.Millisecond}, // 2 s after the header of the second copy
+		"silent":    {time.Hour, 5400 * time.Millisecond}, // 2 s after the header of the second hedge
 	} {
 		t.Run(name, func(t *testing.T) {
 			atDistance(t, func(d *distant) {

@@ -21,8 +21,7 @@ import (
 )
 
 // This file sends a request to the nodes of one country, and picks the outcome. No node is trusted, so a failure at one node
-// usually means trying the next. The work at a single node is a lookup (lookup.go). Throughout, home is the country's
-// registry: its nodes, and the keys that are trusted for it.
+// usually means trying the next. The work at a single node is a lookup (lookup.go).
 
 // fetcher connects transport and verification: package transport chooses the nodes, and a lookup verifies what one node
 // sends. The fetcher classifies each failure for the transport. It does not follow moves between countries.
@@ -58,10 +57,10 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	reg.inList = q.Batch != nil || q.forBatch
 
 	// A Batch may have prefetched the proof. Only the first attempt gets it; the pointer is atomic since attempts can overlap.
-	var ahead atomic.Pointer[prefetched]
+	var untaken atomic.Pointer[prefetched]
 	if q.Batch != nil && !q.byHash && !q.past() {
 		prefetch := q.Batch.prefetch.take(ctx, country, id, reg, q.Fresh)
-		ahead.Store(&prefetch)
+		untaken.Store(&prefetch)
 		if prefetch.group != nil { // the proof is usable only in a lookup at the node that sent it
 			reg.startAt = prefetch.node
 		}
@@ -75,7 +74,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	found, failure := f.askGuarded(ctx, country, id, reg, func(ctx context.Context, l *lookup) error {
 		l.saveAnswer = saveAnswer
 		l.began = q.began
-		if prefetch := ahead.Swap(nil); prefetch != nil {
+		if prefetch := untaken.Swap(nil); prefetch != nil {
 			l.prefetch = *prefetch
 		} else {
 			l.prefetch = prefetched{}

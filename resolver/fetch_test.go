@@ -43,7 +43,7 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server.
 // Country xz answers with *node, and is down if that is nil. Country xa hangs. requests counts the requests to both, without
-// the hedged copies to xa: their number depends on the order of timers that fire at the same instant.
+// the hedges to xa: their number depends on the order of timers that fire at the same instant.
 func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
 
@@ -355,7 +355,7 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 // To bound memory, only one of four concurrent fetches may continue past its second large page.
 func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
-		var asked sync.Map // copies of a stalled request count once
+		var asked sync.Map // a request and its hedges count once
 		var requests atomic.Int64
 
 		// The node serves large pages, each of which promises another.

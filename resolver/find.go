@@ -16,7 +16,7 @@ import (
 // This file is the top layer: it follows a passport from country to country, and gets each country's answer from
 // answerCache.
 //
-// A source registry (donor in the code) is a registry that the passport has moved out of. It closes the passport's
+// A source registry is one that the passport has moved out of. It closes the passport's
 // history, and responds with the status Moved and a pointer (To) to the next country. It eventually purges the history,
 // and keeps only the pointer.
 //
@@ -201,9 +201,9 @@ func (a *answer) purged() bool { return a.Head == "" }
 // not have it. A registry purges only after the passport has arrived, so the pointer is false. deadEndError evicts the
 // purged answers, so that the next attempt queries other nodes.
 func (r *Resolver) deadEndError(sources []*answer) error {
-	for _, d := range sources {
-		if d.purged() {
-			r.answers.distrust(d.country, d.ID)
+	for _, source := range sources {
+		if source.purged() {
+			r.answers.distrust(source.country, source.ID)
 		}
 	}
 	return mismatch{errorf(Unverifiable, "%s has moved, but was not found in the country that its old registry points to",
@@ -213,7 +213,8 @@ func (r *Resolver) deadEndError(sources []*answer) error {
 // cycleError returns the error for source registries that point to each other. The passport is then in transit from the
 // registry with the longest history.
 func (r *Resolver) cycleError(sources []*answer) error {
-	if i := slices.IndexFunc(sources, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // the passport may since have moved back to that country
+	// The passport may since have moved back to a country whose answer is stale.
+	if i := slices.IndexFunc(sources, func(source *answer) bool { return source.Proof.Stale }); i >= 0 {
 		return timeoutError(sources[i].country)
 	}
 	return r.inTransitError(sources, slices.MaxFunc(sources, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
@@ -293,17 +294,17 @@ func (a *answer) history() rollback.History {
 
 // continues checks that a's history extends the history that each source registry had when the passport left it.
 func (a *answer) continues(sources []*answer) error {
-	for _, d := range sources {
-		switch a.history().Fit(d.history()) {
+	for _, source := range sources {
+		switch a.history().Fit(source.history()) {
 		case rollback.OtherStage:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
-				"%s: one of them may be behind, so try again later", d.country,
+				"%s: one of them may be behind, so try again later", source.country,
 				a.country, a.ID)}
 		case rollback.Contradicts:
 			return mismatch{errorf(Unverifiable, "two registries disagree: "+
 				"country %s shows a history of %s that differs from the one that the passport had when it left country %s",
 				a.country, a.ID,
-				d.country)}
+				source.country)}
 		}
 	}
 

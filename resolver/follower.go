@@ -149,8 +149,8 @@ func (w *follower) poll(ctx context.Context) *Error {
 
 // continuesAt reports whether the table can be extended to checkpoint c. It cannot after a restore, after a change of
 // trusted keys, or if the gap exceeds the table's capacity.
-func (f *followed) continuesAt(c proof.Checkpoint, b trustVersion) bool {
-	return f.head.Origin == c.Origin && f.reg.trustVersion() == b && c.Size-f.end.Size() <= followedLeaves
+func (f *followed) continuesAt(c proof.Checkpoint, trusted trustVersion) bool {
+	return f.head.Origin == c.Origin && f.reg.trustVersion() == trusted && c.Size-f.end.Size() <= followedLeaves
 }
 
 func (w *follower) publish(state *followed) {

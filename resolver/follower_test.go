@@ -240,7 +240,7 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 		v := d.publish()
 
 		for d.resolver.FollowLag()[rogue.Country] > onePoll {
-			if d.resolver.answers.hasRecent(rogue.Country, d.Vault) {
+			if d.resolver.answers.hasUnexpired(rogue.Country, d.Vault) {
 				d.Fatal("an answer was extended before all leaves were read")
 			}
 			time.Sleep(roundTrip / 7)

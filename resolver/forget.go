@@ -23,8 +23,7 @@ func (r *Resolver) Forget(id registry.ID) error {
 	}
 
 	// Answers are cached per country, and forget covers the countries that this process has contacted. An earlier
-	// process may have used the same Cache, so also pass the identifier's country and the passport's last known country
-	// (home).
+	// process may have used the same Cache, so also pass the identifier's country and the passport's last known country.
 	home, err := r.home(id, nil)
 	evictErr := r.answers.forget(id, id.Country(), home)
 	return cmp.Or(evictErr, err)

@@ -104,7 +104,7 @@ func TestForgetDiscardsFetchInFlight(t *testing.T) {
 
 				f.forget(f.Alice)
 				go func() { _, _ = f.resolver.Resolve(f.Context(), string(f.Alice)) }()
-				time.Sleep(100 * time.Millisecond) // of synctest's clock; after a second, the request would get a copy
+				time.Sleep(100 * time.Millisecond) // of synctest's clock; after a second, the request would get a hedge
 				synctest.Wait()
 
 				// The record changes while the fetch is blocked.

@@ -28,7 +28,7 @@ type lookup struct {
 	country       registry.Country
 	url           string // the node's URL; it may contain a password
 	nodeTransport nodeTransport
-	waits         bool // the record's bundle must include every acknowledged write. A provider's history is checked against that bundle
+	waits         bool // the record's bundle must include every acknowledged write; providers' histories are checked against it
 
 	signers    *proof.Trust
 	zone       *Zone // the root zone, which lists each country's keys; may be nil
@@ -92,7 +92,7 @@ const (
 	dontWait = false // for a node's bundles: do not wait until its latest writes are sealed
 )
 
-// isOrganisation reports whether a record is an organisation's. Only these have a standing (an accreditation status).
+// isOrganisation reports whether a record is an organisation's. Only these have an accreditation status.
 func isOrganisation(record *proof.Subject) bool { return record.OrgStatus() != "" }
 
 // resolve proves a record and the providers of its strands. If only a provider fails, it returns a partial answer together
@@ -196,7 +196,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 			found.Foreign = append(found.Foreign, acceptanceOf(i, s))
 		}
 	}
-	found.Extensible = l.extensibleOf(found, a)
+	found.Extensible = l.ttlExtensionOf(found, a)
 
 	// These sums must match the stored counts for the cached answer to be valid. A lost subject keeps its old stored count.
 	found.Own, found.countSum, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {

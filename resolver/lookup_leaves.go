@@ -14,7 +14,7 @@ import (
 // This file reads a log's leaves from one node, for a follower. The results are stored in lookup.found.
 
 // readNewLeaves verifies the node's checkpoint, and reads up to leavesAtOnce leaves after the end of last.
-func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b trustVersion) error {
+func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
 	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the smallest bundle
@@ -25,7 +25,7 @@ func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b trustVersi
 	l.found.proof = l.proofOf(a)
 
 	switch {
-	case !last.continuesAt(a.Checkpoint, b):
+	case !last.continuesAt(a.Checkpoint, trusted):
 		lastTile := (a.Size - 1) / tileWidth * tileWidth
 		return l.readLeavesAt(ctx, a.Checkpoint, lastTile, a.Size)
 	case a.Size < max(known, last.head.Size):

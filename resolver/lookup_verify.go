@@ -14,7 +14,7 @@ import (
 // This file checks a bundle against the conditions of trust, which package rollback lists.
 
 // verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
-// counts in l.due. If a restore has lost a change of the record, it returns the answer together with the error.
+// counts in l.pending. If a restore has lost a change of the record, it returns the answer together with the error.
 func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	if err := l.awaitZoneCheck(ctx); err != nil {
 		return nil, err

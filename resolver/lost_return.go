@@ -17,8 +17,8 @@ import (
 // checks that the holder has signed the record again.
 func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer, q Query) error {
 	var histories []rollback.History
-	for _, d := range sources {
-		histories = append(histories, d.history())
+	for _, source := range sources {
+		histories = append(histories, source.history())
 	}
 
 	lost := a.history().LostStays(histories)
@@ -46,8 +46,8 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer,
 // country. It returns nil if there is no such mark.
 func (r *Resolver) markAbroad(a *answer, sources []*answer) (since []byte, _ error) {
 	k := merkle.RecordKey(string(a.ID))
-	for _, d := range slices.Backward(sources) {
-		marks, err := r.store.forCountry(d.country, nil).marks(k, rollback.HighWater{})
+	for _, source := range slices.Backward(sources) {
+		marks, err := r.store.forCountry(source.country, nil).marks(k, rollback.HighWater{})
 		if err != nil {
 			return nil, err
 		}

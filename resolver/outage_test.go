@@ -123,7 +123,7 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	t.Parallel()
 
 	// Each kind of tampering is listed under the text of its error.
-	for want, lie := range map[string]func(*fixture, *rogue.Registry){
+	for want, misbehave := range map[string]func(*fixture, *rogue.Registry){
 		"rewritten": func(f *fixture, _ *rogue.Registry) {
 			v := f.Seal()
 			b := v.Bundle(f.Alice, proof.Query{})
@@ -150,7 +150,7 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 			f.advance(DefaultRefresh)
 
 			// The missing cosignature must not make this look like an outage.
-			lie(f, earlier)
+			misbehave(f, earlier)
 			f.wantError(f.Alice, Unverifiable, want)
 			f.node.Close()
 			if r, err := f.resolver.Resolve(t.Context(), string(f.Alice)); err == nil {

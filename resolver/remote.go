@@ -39,7 +39,7 @@ type nodeTransport interface {
 // maxResponse exceeds package client's size limit for every response that a resolver requests.
 const maxResponse = max(proof.MaxBundle, wire.MaxPageBytes) + 1
 
-// remote implements link for one node. It is immutable once in use, so shared steps can keep using it after their
+// remote implements nodeTransport for one node. It is immutable once in use, so shared steps can keep using it after their
 // lookups have ended.
 type remote struct {
 	options  *Options
@@ -144,8 +144,8 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if consistencyProof, err := wire.ParseConsistencyProof(response.Header.Get(wire.HeaderGrowth)); err == nil {
-		r.state.proved.log.add(consistencyProof)
+	if cp, err := wire.ParseConsistencyProof(response.Header.Get(wire.HeaderGrowth)); err == nil {
+		r.state.proved.log.add(cp)
 	}
 	return response, nil
 }

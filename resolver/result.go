@@ -32,7 +32,7 @@ type Result struct {
 
 	Record       jsontext.Value            `json:"record,omitzero"`       // as signed; Keys and Endpoints read it
 	Strands      []wire.Strand             `json:"strands,omitzero"`      // the public strands that the node returned
-	Organisation *wire.AccreditationStatus `json:"organisation,omitzero"` // check its Status, since the organisation may be suspended
+	Organisation *wire.AccreditationStatus `json:"organisation,omitzero"` // check its Status: it may be suspended
 
 	// AccreditedUses lists the uses of data that an organisation is currently accredited for, even if Version is set.
 	// It is empty unless the organisation is active. It may also be missing from a stale result that an earlier release

@@ -50,7 +50,7 @@ func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subj
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts buffers in l.due the counts that an answer increases, and stores the marks (see marks.go) of its
+// collectCounts buffers in l.pending the counts that an answer increases, and stores the marks (see marks.go) of its
 // records. If a restore has lost a change to a subject, that subject keeps its old count and is added to l.lost. The
 // error is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {

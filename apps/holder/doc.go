@@ -35,9 +35,9 @@
 //	copy.json          the last export, and hashes of the names of files deleted on this device
 //	undeletes/         a file for each restore of a single version, until the gate has responded
 //	wishes.json        the holder's search criteria for offers (package wishes)
-//	passports/ID.json  the last operation that was sent for a passport, and where to (package passports)
-//	decoys/ID.json     other keys' digests that the holder has confirmed to be decoys (package inventory)
-//	checks/ID.json     the notices sent after checks, and since when checks have failed (package monitor)
+//	passports/ID.json  the last operation that was sent for a passport, and where to (package walletdir)
+//	decoys/ID.json     other keys' digests that the holder has confirmed to be decoys (package walletdir)
+//	checks/ID.json     the notices sent after checks, and since when checks have failed (package walletdir)
 //
 // Start reading at device.go.
 package holder

@@ -120,9 +120,9 @@ func (w *fakeCountry) Prove(_ context.Context, id registry.ID) (*resolver.Result
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	domain := w.domains[slices.IndexFunc(w.domains, func(d string) bool { return idOf(d) == id })]
-	standing := registry.OrgActive
+	orgStatus := registry.OrgActive
 	if domain == w.suspended {
-		standing = registry.OrgSuspended
+		orgStatus = registry.OrgSuspended
 	}
 
 	record := fmt.Sprintf(`{"kind":"organisation","name":"Shop","jurisdiction":"xz","domain":%q,"roles":["recipient"],`+
@@ -131,7 +131,7 @@ func (w *fakeCountry) Prove(_ context.Context, id registry.ID) (*resolver.Result
 		ID:             id,
 		Status:         registry.Active,
 		Record:         []byte(record),
-		Organisation:   &wire.AccreditationStatus{Status: standing, Epoch: 1},
+		Organisation:   &wire.AccreditationStatus{Status: orgStatus, Epoch: 1},
 		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}},
 	}, nil
 }

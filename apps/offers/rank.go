@@ -25,7 +25,7 @@ type Ranked struct {
 // Matches reports whether the offer fits one of her wishes or tags.
 func (r Ranked) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
 
-// Rank matches offers with her tags and wishes, and orders them by what she gets. apps/DESIGN.md has the rules.
+// Rank matches offers with the holder's tags and wishes, and orders them by what the holder gets. apps/DESIGN.md has the rules.
 // registry/client/js/matching.js does the same, and testdata/vectors.json holds both to it.
 func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked {
 	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Over(today) })

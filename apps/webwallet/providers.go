@@ -44,7 +44,8 @@ func providersOf(c resolverserver.Country, found []*resolver.Result) (all []prov
 
 // prover returns a function to use as providerLists.prove. The function accepts an organisation only if active returns
 // true for its verified record.
-func (h *Host) prover(active func(*grant.Party) bool) func(context.Context, resolverserver.Country, registry.ID) (provider, bool) {
+func (h *Host) prover(active func(*grant.Party) bool) func(context.Context, resolverserver.Country,
+	registry.ID) (provider, bool) {
 	return func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
 		r, err := h.resolver.Prove(ctx, id)
 		party := resolver.Party(r, err)

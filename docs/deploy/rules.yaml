@@ -399,7 +399,7 @@ groups:
         expr: dcann_resolver_evidence > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has evidence that a registry has lied."
+          summary: "{{ $labels.instance }} has evidence that a registry has misbehaved."
           runbook: runbook.md#evidence-of-a-lie
       - alert: DcannCountryFails
         expr: >-

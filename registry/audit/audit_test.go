@@ -38,15 +38,15 @@ func ruleEvidence(v rogue.View, policies ...proof.Entry) []byte {
 // refuse the evidence.
 func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	t.Helper()
-	lie, err := Check(bytes.NewReader(file), trustFileOf(r))
+	misbehaviour, err := Check(bytes.NewReader(file), trustFileOf(r))
 	if want == "" {
 		if !errors.Is(err, registry.Unverifiable) {
-			t.Errorf("Check = %v, %v, want the evidence refused as unverifiable", lie, err)
+			t.Errorf("Check = %v, %v, want the evidence refused as unverifiable", misbehaviour, err)
 		}
 		return
 	}
-	if err != nil || !strings.Contains(lie.Detail, want) {
-		t.Errorf("Check = %v, %v, want a violation with %q", lie, err, want)
+	if err != nil || !strings.Contains(misbehaviour.Detail, want) {
+		t.Errorf("Check = %v, %v, want a violation with %q", misbehaviour, err, want)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			func(r R) { r.Append(merkle.TypeUpdate, keyOf(r.Vault), 3, "") },
 			"sequence number 3: expected 1",
 		},
-		"a standing twice": {
+		"an organisation's status twice": {
 			func(r R) { r.Append(merkle.TypeSuspended, keyOf(r.Vault), 1, "") },
 			"sequence number 1: expected 2",
 		},
@@ -238,8 +238,8 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 			}
 
 			forked := v.With(leaves[:m])
-			lie := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*MisbehaviourError)
-			wantViolation(t, r, lie.Evidence.Line(), "has forked")
+			misbehaviour := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*MisbehaviourError)
+			wantViolation(t, r, misbehaviour.Evidence.Line(), "has forked")
 		}
 	}
 }

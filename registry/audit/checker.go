@@ -12,10 +12,10 @@ import (
 )
 
 // This file checks the leaves of a registry's log against the rules that leaves show. The caller keeps
-// what the rules know of each subject: package audit in memory, and an auditor on disk. So both find the same violations,
-// in the same words. The package does no I/O. Start reading at Checker.Add.
+// what the rules know of each subject: a Replay in memory, and an auditor on disk. So both find the same violations,
+// in the same words. Start reading at Checker.Add.
 
-// Subjects holds the opening and the note of each subject.
+// Subjects holds the opening and the state of each subject.
 type Subjects interface {
 	// Edit returns both for changing, until the next call. They are zero for a new subject.
 	Edit(merkle.Key) (*merkle.Opening, *SubjectState)
@@ -43,7 +43,7 @@ type Checker struct {
 	window  time.Duration            // of recovery; no policy may shorten it
 }
 
-// ErrUnknownType says that a leaf cannot be judged. That is no lie: the registry may run a later release.
+// ErrUnknownType says that a leaf cannot be judged. That is no misbehaviour: the registry may run a later release.
 var ErrUnknownType = errors.New("this release has no rules for this type of log entry: upgrade the auditor")
 
 // NewChecker returns a Checker that continues at a position. It has learned no policy yet.

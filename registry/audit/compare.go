@@ -11,7 +11,7 @@ import (
 )
 
 // Compare returns nil if the larger of two checkpoints begins with the smaller. Their signatures must have
-// been checked. tiles returns the tiles of the larger, which need not be trusted. The error is a *Lie, or one
+// been checked. tiles returns the tiles of the larger, which need not be trusted. The error is a *MisbehaviourError, or one
 // of proof.Checkpoint.Prefix.
 func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.Tiles) error {
 	if a.Size > b.Size {
@@ -28,7 +28,7 @@ func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.T
 }
 
 // ComparePrefix is Compare for a caller that has a consistency proof instead of tiles. Checkpoints of equal
-// size need none. An error that is no *Lie says that p proves neither one thing nor the other.
+// size need none. An error that is no *MisbehaviourError says that p proves neither one thing nor the other.
 func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
 	e := Evidence{Claim: Fork, Checkpoints: []string{small.Note, large.Note}}
 	switch {
@@ -55,8 +55,8 @@ func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Misbeh
 	return &MisbehaviourError{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}
 }
 
-// CompareSeals returns a *Lie if epochs or times show that two seals are not of one log. That needs no tiles,
-// which a liar may withhold. nil does not say that they are of one log: see Compare. Any other error says
+// CompareSeals returns a *MisbehaviourError if epochs or times show that two seals are not of one log. That needs no tiles,
+// which a dishonest log may withhold. nil does not say that they are of one log: see Compare. Any other error says
 // that no log of the trust file has signed both.
 func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	a, err := first.Open(trust)
@@ -85,7 +85,7 @@ func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	return nil
 }
 
-// CompareClocks returns a *Lie if witnesses have cosigned a seal, and each of them more than proof.MaxSkew
+// CompareClocks returns a *MisbehaviourError if witnesses have cosigned a seal, and each of them more than proof.MaxSkew
 // from its time. Any other error is one of proof.Sealed.Open.
 func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 	c, err := s.Open(trust)

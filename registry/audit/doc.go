@@ -1,4 +1,4 @@
-// Package audit finds out that a log lies, and proves it to others. A [Replay] holds all leaves
+// Package audit finds out that a log misbehaves, and proves it to others. A [Replay] holds all leaves
 // of a log to the rules, and computes the map again. [Compare] and [CompareSeals] hold two signed states of a
 // log against each other. What they find is a [MisbehaviourError], whose [Evidence] anybody can check with a trust file.
 //

@@ -32,7 +32,7 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 	case n.class == policy:
 		c.addPolicy(l)
 		err = n.count(l)
-	case n.early && l.Seq() <= opening.Count: // level 1 could lose the count of a strand
+	case n.early && l.Seq() <= opening.Count: // cluster version 1 could lose the count of a strand
 	default:
 		err = n.count(l)
 	}
@@ -54,7 +54,7 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 	return nil
 }
 
-// judgeRecord checks what leaves show of registry/DESIGN.md.
+// judgeRecord checks the rules for records, as far as leaves show them.
 func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
 	status := o.Status.Record()
@@ -76,7 +76,7 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && orgStatus == merkle.OrgRevoked:
 		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
-		return checkSeq(l, o.Count-uint64(n.next)) // standings are counted apart from operations
+		return checkSeq(l, o.Count-uint64(n.next)) // an organisation's statuses are counted apart from operations
 	case t == merkle.TypeErase && orgStatus != 0:
 		return errors.New("the log entry erases an organisation, but only passports can be erased")
 	case t == merkle.TypeErase && status != merkle.Deactivated:
@@ -93,7 +93,7 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	return n.count(l)
 }
 
-// judgeMove checks what leaves show of registry/DESIGN.md. Both a closing and an arrival have the seq of their
+// judgeMove checks the rules for moves, as far as leaves show them. Both a closing and an arrival have the seq of their
 // transfer.
 func (c *Checker) judgeMove(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	arrives := l.Type() == merkle.TypeArrived

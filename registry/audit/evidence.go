@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Claim is a sort of lie. The package comment describes each.
+// Claim is a kind of misbehaviour. The package comment describes each.
 type Claim string
 
 // The claims.
@@ -45,10 +45,10 @@ type MisbehaviourError struct {
 	Evidence Evidence
 }
 
-func (l *MisbehaviourError) Error() string { return l.Detail }
+func (e *MisbehaviourError) Error() string { return e.Detail }
 
 // Unwrap returns the kind, for errors.Is.
-func (l *MisbehaviourError) Unwrap() error { return registry.Unverifiable }
+func (e *MisbehaviourError) Unwrap() error { return registry.Unverifiable }
 
 // MaxEvidence is the maximum size of the line of JSON, in bytes.
 const MaxEvidence = 2 * proof.MaxBundle
@@ -62,7 +62,7 @@ func (e Evidence) Line() []byte {
 	return append(text, '\n')
 }
 
-// Check reads a file of evidence, and returns the lie that it proves. It asks nobody. If the file proves
+// Check reads a file of evidence, and returns the misbehaviour that it proves. It asks nobody. If the file proves
 // nothing against a log of the trust file, the error says why; its kind is Unverifiable.
 func Check(file io.Reader, trust *proof.Trust) (*MisbehaviourError, error) {
 	limited := &io.LimitedReader{R: file, N: MaxEvidence}

@@ -15,13 +15,13 @@ import (
 // This file sends a provider's statements about strands to registries of other countries.
 //
 // Such a registry needs the provider's bundle, which has its whole history. The registry's leader remembers a bundle for some
-// minutes. So a Sender tries each statement alone, and attaches the bundle only after a 404.
+// minutes. So an AcceptanceSender tries each statement alone, and attaches the bundle only after a 404.
 
 // bundleLife is for how long statements share a fetched bundle. A registry takes one of up to proof.MaxAge.
 const bundleLife = 30 * time.Second
 
-// FetchProviderBundle returns the pages of the provider's bundle. It returns no pages if the registry needs none, as in the provider's
-// own country.
+// FetchProviderBundle returns the pages of the provider's bundle. It returns no pages if the registry needs none, as in the
+// provider's own country.
 type FetchProviderBundle func(context.Context) (pages []byte, err error)
 
 // AcceptanceSender sends statements. The zero value is ready, and safe for concurrent use.
@@ -39,7 +39,8 @@ type acceptanceRoute struct {
 }
 
 // Submit sends a statement of provider to the registry c. The errors are those of Client.Submit, and of fetch.
-func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider registry.ID, statement []byte, fetch FetchProviderBundle) (Result, error) {
+func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider registry.ID, statement []byte,
+	fetch FetchProviderBundle) (Result, error) {
 	stored, _ := s.routes.LoadOrStore(string(provider)+" "+c.Base(), &acceptanceRoute{lock: make(chan struct{}, 1)})
 	r := stored.(*acceptanceRoute)
 

@@ -58,7 +58,8 @@ func (r Directory) Active(ctx context.Context, role registry.Role, limit int) ([
 }
 
 // activeAt reads the list from one node, and calls alive after each page.
-func (r Directory) activeAt(ctx context.Context, url string, role registry.Role, limit int, alive func()) (all []DirectoryEntry, _ error) {
+func (r Directory) activeAt(ctx context.Context, url string, role registry.Role, limit int,
+	alive func()) (all []DirectoryEntry, _ error) {
 	node, err := New(url, Options{Transport: r.Transport, Timeout: r.PageTimeout})
 	if err != nil {
 		return nil, err

@@ -112,7 +112,7 @@ func (r *reader) read(ctx context.Context) error {
 	ask.opened = func() { r.begun = true }
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 
-	// A Cursor without an incarnation means the registry's incarnation at the time of the request.
+	// A Cursor without an epoch means the registry's timeline at the time of the request.
 	if r.After.Next > 0 && r.After.Epoch == 0 {
 		r.After.Epoch = r.fresh.Index.Epoch
 	}
@@ -134,7 +134,7 @@ func (r *reader) event(line []byte) error {
 		return nil
 	}
 
-	if e.Cursor.Next != e.Position+1 { // a release without incarnations sends no Cursor
+	if e.Cursor.Next != e.Position+1 { // a release without timelines sends no Cursor
 		e.Cursor = wire.CursorAt(0, e.Position)
 	}
 	r.advance(e.Cursor)

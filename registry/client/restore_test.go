@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests cover a registry that was restored from a backup. Each restore begins a new incarnation, and a cursor
-// such as 7.3 means incarnation 7, position 3.
+// These tests cover a registry that was restored from a backup. Each restore begins a new timeline, and a cursor
+// such as 7.3 means epoch 7, position 3.
 
 // refuseCursor answers like a registry that was restored after it had given out the cursor.
 func refuseCursor(w http.ResponseWriter, err registry.Error) {
@@ -29,7 +29,7 @@ func refuseCursor(w http.ResponseWriter, err registry.Error) {
 	_, _ = w.Write(body)
 }
 
-// serveRestoredEvents answers like a registry whose journal had the positions 0 to 3 in incarnation 7, and was then
+// serveRestoredEvents answers like a registry whose journal had the positions 0 to 3 in epoch 7, and was then
 // restored to 0 and 1.
 func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 	// These are the cursors that are still valid, each with the next position to send.
@@ -81,7 +81,7 @@ func TestEventsAfterARestore(t *testing.T) {
 	}
 }
 
-// A reader begins after a plain number, without an incarnation, and receives no event. It still notices that
+// A reader begins after a plain number, without an epoch, and receives no event. It still notices that
 // the registry was restored.
 func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
 	t.Parallel()
@@ -108,7 +108,7 @@ func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
-		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // as given, with the learnt incarnation, after the rollback
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // as given, with the learnt epoch, after the rollback
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
 		case lastShared != wire.CursorAt(8, 1):
 			t.Errorf("stream from cursor 3: last shared cursor = %v, want %v", lastShared, wire.CursorAt(8, 1))

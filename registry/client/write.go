@@ -28,7 +28,7 @@ type Result struct {
 }
 
 // Submit sends a signed object: an operation or a statement. Sending the same object again gives the same
-// result. The error's kind is any of registry/DESIGN.md. Unavailable may also mean that the outcome is unknown;
+// result. The error's kind can be any of package registry. Unavailable may also mean that the outcome is unknown;
 // submitting again finds it out.
 func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
 	how := wire.SubmissionOf(object)

@@ -2,7 +2,7 @@
 // say what they want it for: the W3C Data Privacy Vocabulary 2.2.
 //
 // The terms are compiled in, so that every node of every country judges a record alike. A new edition of the
-// vocabulary needs a new level of the replicated state. data/README.md names the source and licence.
+// vocabulary needs a new cluster version. data/README.md names the source and licence.
 package dpv
 
 import (

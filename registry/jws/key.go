@@ -17,7 +17,7 @@ import (
 // Algorithm is a signature algorithm, as in the header's alg.
 type Algorithm string
 
-// The algorithms of registry/DESIGN.md. There are no others, and none is the default.
+// The signature algorithms. There are no others, and none is the default.
 const (
 	Ed25519 Algorithm = "Ed25519" // RFC 9864; the older name EdDSA is refused
 	ES256   Algorithm = "ES256"   // ECDSA on P-256 with SHA-256, RFC 7518

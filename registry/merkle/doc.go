@@ -40,10 +40,10 @@
 //
 // The opening of a subject is what its leaves have come to:
 //
-//	count 8 ‖ standing 1 ‖ chain 32
+//	count 8 ‖ status 1 ‖ chain 32
 //
 // Count is the number of its leaves. The chain is 32 zero bytes at first, and SHA-256(chain ‖ leaf) after
-// each leaf. The standing of a record changes with the type of each leaf:
+// each leaf. The status of a record changes with the type of each leaf:
 //
 //	types 1, 2, 3, 6, 8   low four bits 1: active
 //	type 4                low four bits 2: deactivated
@@ -54,7 +54,7 @@
 //	type 17               high four bits 3: it is suspended
 //	type 18               high four bits 4: it is revoked
 //
-// Each type changes four bits and leaves the others. All are 0 at first. The standing of any other subject is
+// Each type changes four bits and leaves the others. All are 0 at first. The status of any other subject is
 // the type of its last leaf.
 //
 // # Map
@@ -93,7 +93,7 @@
 //	3     255   dda3d6e9…  7    7951c6f0…  a seal: root of the map, and epoch
 //	root of the log            9a626e8f…
 //
-//	subject    count  standing  chain      value      leaf node
+//	subject    count  status    chain      value      leaf node
 //	847bd0d0…  1      32        51037a2b…  78956c00…  2fd52dd9…
 //	ce43baff…  2      1         6eac52a5…  b4931953…  534f66c1…
 //	root of the map, an inner node at bit 1        dda3d6e9…

@@ -128,12 +128,12 @@ func FuzzCheckLog(f *testing.F) {
 			proof = append(proof, Hash(hashes))
 		}
 
-		// The log has a single leaf, so no other index and no growth may be proved.
+		// The log has a single leaf, so no other index and no consistency may be proved.
 		if err := CheckLeaf(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
 			t.Errorf("leaf %d of %d was proved", index, size)
 		}
 		if err := CheckConsistency(proof, size, root, index, root); err == nil && size != index {
-			t.Errorf("growth from %d to %d was proved", index, size)
+			t.Errorf("consistency of sizes %d and %d was proved", index, size)
 		}
 	})
 }

@@ -29,7 +29,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// An opening summarises the leaves of a subject. Each case lists their types, and the standing that they result in.
+// An opening summarises the leaves of a subject. Each case lists their types, and the status that they result in.
 func TestOpeningTracksStatus(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -44,12 +44,12 @@ func TestOpeningTracksStatus(t *testing.T) {
 		{[]Type{TypeCreate, TypeTransfer}, Active},
 		{[]Type{TypeCreate, TypeTransfer, TypeMoved}, Moved},
 		{[]Type{TypeCreate, TypeTransfer, TypeMoved, TypeArrived}, Active},
-		// An organisation's standing combines its accreditation with the status of its record.
+		// An organisation's status combines its accreditation with the status of its record.
 		{[]Type{TypeCreate, TypeActive}, OrgActive | Active},
 		{[]Type{TypeCreate, TypeActive, TypeUpdate, TypePending}, OrgPending | Active},
 		{[]Type{TypeCreate, TypeActive, TypeSuspended}, OrgSuspended | Active},
 		{[]Type{TypeCreate, TypeActive, TypeRevoked, TypeDeactivate}, OrgRevoked | Deactivated},
-		// For subjects other than records, the standing is the number of the last leaf's type.
+		// For subjects other than records, the status is the number of the last leaf's type.
 		{[]Type{TypeAccepted, TypeWithdrawn}, 33},
 		{[]Type{TypeCredentialValid, TypeCredentialRevoked}, 50},
 		{[]Type{TypePolicy}, 64},
@@ -67,7 +67,7 @@ func TestOpeningTracksStatus(t *testing.T) {
 		}
 
 		if o.Status != c.want || o.Count != uint64(len(c.types)) {
-			t.Errorf("%v: standing %#x, count %d, want %#x", c.types, o.Status, o.Count, c.want)
+			t.Errorf("%v: status %#x, count %d, want %#x", c.types, o.Status, o.Count, c.want)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestDocExample(t *testing.T) {
 
 	line("root of the log            %s", short(log.Root()))
 	b.WriteString("//\n")
-	line("subject    count  standing  chain      value      leaf node")
+	line("subject    count  status    chain      value      leaf node")
 	contents := openings(leaves[:3])
 
 	for _, c := range changesOf(contents) {

@@ -148,7 +148,7 @@ func (l Log) ProveConsistency(size int64, tiles Tiles) ([]Hash, error) {
 
 	if tlog.CheckTree(proof, l.size, l.Root(), size, old.Root()) != nil {
 		return nil, errorf(Damaged, "the stored log is damaged: its hashes do not match its root hash at size %d, "+
-			"so its growth from size %d cannot be proved", l.size, size)
+			"so its consistency with size %d cannot be proved", l.size, size)
 	}
 	return proof, nil
 }
@@ -173,7 +173,7 @@ func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoo
 	return nil
 }
 
-// GrownFrom returns the root that a proof of growth claims for the first oldSize leaves. Check the proof with
+// GrownFrom returns the root that a consistency proof claims for the first oldSize leaves. Check the proof with
 // that root. If oldSize is a power of two, the proof does not contain the root, and the result is of no use.
 func GrownFrom(proof []Hash, size, oldSize int64) Hash {
 	last := len(proof) - 1

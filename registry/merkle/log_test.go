@@ -128,7 +128,7 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 		t.Fatal(err)
 	}
 	if err := CheckConsistency(proof, size, root, old.Size(), oldRoot); err != nil {
-		t.Errorf("CheckGrowth: %v", err)
+		t.Errorf("CheckConsistency: %v", err)
 	}
 	if err := tdproof.VerifyConsistency(rfc6962.DefaultHasher, uint64(old.Size()), uint64(size), bytesOf(proof), oldRoot[:], root[:]); err != nil {
 		t.Errorf("the reference refuses the consistency proof: %v", err)

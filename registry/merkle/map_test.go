@@ -31,7 +31,7 @@ func TestMapModel(t *testing.T) {
 			batch := map[Key]Opening{}
 			for range rapid.IntRange(0, 40).Draw(t, "changes") {
 				k := clusteredKeys.Draw(t, "key")
-				batch[k] = Opening{current[k].Count + 1, Status(rapid.Byte().Draw(t, "standing")), Hash(k)}
+				batch[k] = Opening{current[k].Count + 1, Status(rapid.Byte().Draw(t, "status")), Hash(k)}
 			}
 
 			size := m.Size() + 1 + int64(len(batch))

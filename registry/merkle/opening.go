@@ -6,11 +6,11 @@ import (
 )
 
 // Status is what the leaves of a subject have come to. A record has one of the first four values in its low
-// four bits. If it is that of an organisation, it also has one of the Org values. The standing of any other
+// four bits. If it is that of an organisation, it also has one of the Org values. The status of any other
 // subject is the Type of its last leaf.
 type Status uint8
 
-// The standings of a record, and what is added for an organisation.
+// The statuses of a record, and what is added for an organisation.
 const (
 	Active      Status = 1
 	Deactivated Status = 2
@@ -36,7 +36,7 @@ func (s Status) Record() Status { return s & recordBits }
 // meaning for a subject that is not a record.
 func (s Status) Organisation() Status { return s & orgBits }
 
-// after returns the standing after a leaf of this type.
+// after returns the status after a leaf of this type.
 func (s Status) after(t Type) Status {
 	switch t {
 	case TypeCreate, TypeUpdate, TypeRecover, TypeTransfer, TypeArrived:
@@ -68,7 +68,7 @@ type Opening struct {
 	Chain  Hash // condenses its leaves, in their order
 }
 
-// openingSize is the length of an encoded opening: count 8 ‖ standing 1 ‖ chain 32.
+// openingSize is the length of an encoded opening: count 8 ‖ status 1 ‖ chain 32.
 const openingSize = 8 + 1 + 32
 
 // Next returns the opening after one more leaf of the subject. The leaf must not be a seal. The caller checks

@@ -220,7 +220,7 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 			leaf, err := l.ProveLeaf(0, tiles)
 			consistencyProof, err2 := l.ProveConsistency(1, tiles)
 			if err != nil || err2 != nil {
-				t.Fatalf("ProveLeaf: %v, ProveGrowth: %v", err, err2)
+				t.Fatalf("ProveLeaf: %v, ProveConsistency: %v", err, err2)
 			}
 			v.Leaf0, v.ConsistencyProof = hexOf(leaf), hexOf(consistencyProof)
 		}

@@ -60,8 +60,8 @@ type History struct {
 	// Closings has a proof for each arrival of a passport. Only the last page has them.
 	Closings []Closing `json:"closings,omitempty"`
 
-	// To is the country to which a passport has moved. Once the donor has purged the entries, nothing here
-	// proves it: the recipient's bundle does.
+	// To is the country to which a passport has moved. Once the source has purged the entries, nothing here
+	// proves it: the destination's bundle does.
 	To registry.Country `json:"to,omitzero"`
 }
 
@@ -71,7 +71,7 @@ type Entry struct {
 	Salt Bytes32         `json:"salt"`
 	JWS  string          `json:"jws"` // without disclosures
 
-	// OrgStatus is the salt of the second leaf of an operation that changed the standing of its organisation.
+	// OrgStatus is the salt of the second leaf of an operation that changed the status of its organisation.
 	OrgStatus *Bytes32 `json:"standing,omitzero"`
 }
 

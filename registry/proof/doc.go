@@ -12,9 +12,9 @@
 //
 //   - the log has exactly these entries about the record, or none. So no change is missing, not even the
 //     last;
-//   - the rules of registry/DESIGN.md allow each of them, and what the record is after all of them;
+//   - the rules in registry/DESIGN.md allow each of them, and what the record is after all of them;
 //   - of a strand, what its provider said last, and whether this still stands;
-//   - of a provider, its standing and, if the asker knows its history, its endpoints;
+//   - of a provider, its status and, if the asker knows its history, its endpoints;
 //   - a quorum of witnesses has seen the same log.
 //
 // It does not prove that the registry accepted every operation that it was sent. It does not show strands

@@ -11,7 +11,7 @@ import (
 // forgery is a way in which a registry could deceive a verifier. It has one flaw, so the forged entries are in the log.
 //
 // In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. The provider, the vault,
-// has 3: a create, the standing "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the
+// has 3: a create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the
 // quorum "both" needs the auditor and one witness. Times may be five minutes off, so the cases use six.
 type forgery struct {
 	step     int // of "What a reader checks" in FORMAT.md

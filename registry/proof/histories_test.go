@@ -99,7 +99,7 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 	}
 	if acc, status := want.Accreditation(); want.Lineage().Kind == registry.Organisation {
 		if got, _ := r.History().Accreditation(); got != acc || r.OrgStatus() != status {
-			t.Fatalf("got standing %s and accreditation %+v, want %s and %+v", r.OrgStatus(), got, status, acc)
+			t.Fatalf("got status %s and accreditation %+v, want %s and %+v", r.OrgStatus(), got, status, acc)
 		}
 	}
 

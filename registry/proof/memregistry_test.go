@@ -48,7 +48,7 @@ type subjectState struct {
 	opening     merkle.Opening
 	before      merkle.Opening // without the last leaf
 	entries     []Entry
-	orgStatuses uint64 // how many leaves have changed the standing of an organisation
+	orgStatuses uint64 // how many leaves have changed the status of an organisation
 	orgStatus   registry.OrgStatus
 }
 
@@ -175,7 +175,7 @@ func (reg *memRegistry) submit(op *registry.Operation) error {
 	s := reg.subject(k)
 	e := Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(actTypes[op.Act], k, op.Seq, text)}
 
-	// An operation that changes an organisation's standing gets a second leaf.
+	// An operation that changes an organisation's status gets a second leaf.
 	if _, status := r.Accreditation(); r.Lineage().Kind == registry.Organisation && status != s.orgStatus {
 		salt := reg.appendLeaf(orgStatusTypes[status], k, s.orgStatuses, text)
 		e.OrgStatus = &salt

@@ -15,7 +15,7 @@ import (
 // MaxClosing is the maximum size of a Closing as JSON, in bytes.
 const MaxClosing = 128 << 10
 
-// Closing is a donor's proof that it has closed a passport: the parts of its bundle beside the entries.
+// Closing is a source's proof that it has closed a passport: the parts of its bundle beside the entries.
 type Closing struct {
 	Log    string  `json:"log"`
 	Seal   Seal    `json:"seal"`
@@ -32,7 +32,7 @@ type closed struct {
 	opening  merkle.Opening
 }
 
-// openClosings checks the signatures of the donors. It demands no quorum: the recipient did, and the
+// openClosings checks the signatures of the sources. It demands no quorum: the destination did, and the
 // witnesses of that time may be gone.
 func (v *verifier) openClosings(h *History) error {
 	v.closings = nil
@@ -74,7 +74,7 @@ func (v *verifier) stay(s *Subject) (policies, error) {
 	return in.policies, nil
 }
 
-// close judges the entry by which a donor has closed a passport. It commits to the transfer.
+// close judges the entry by which a source has closed a passport. It commits to the transfer.
 func (v *verifier) close(s *Subject, e *Entry, under policies) error {
 	policy := under.at(e.Time - 1) // a policy of the same time may have come after it
 	s.history.SetPolicy(&policy.Policy)
@@ -84,7 +84,7 @@ func (v *verifier) close(s *Subject, e *Entry, under policies) error {
 	return s.add(merkle.TypeMoved, s.history.Lineage().Seq, e, e.Salt)
 }
 
-// arrive judges the entry after a closing. From it on, the leaves are in the log of the recipient.
+// arrive judges the entry after a closing. From it on, the leaves are in the log of the destination.
 func (v *verifier) arrive(s *Subject, e *Entry) error {
 	a, err := registry.ParseArrival([]byte(e.JWS))
 	switch {

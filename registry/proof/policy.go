@@ -91,19 +91,19 @@ func (ps policies) at(t registry.Millis) policyInForce {
 	if next == 0 {
 		return policyInForce{*ps[0].Policy, true}
 	}
-	j := policyInForce{*ps[next-1].Policy, ps[0].from == t}
+	inForce := policyInForce{*ps[next-1].Policy, ps[0].from == t}
 	for i := next - 1; i > 0 && ps[i].from == t; i-- {
-		j.Accreditation = slices.Concat(j.Accreditation, ps[i-1].Accreditation)
-		j.MaxClockSkew = max(j.MaxClockSkew, ps[i-1].MaxClockSkew)
+		inForce.Accreditation = slices.Concat(inForce.Accreditation, ps[i-1].Accreditation)
+		inForce.MaxClockSkew = max(inForce.MaxClockSkew, ps[i-1].MaxClockSkew)
 	}
-	return j
+	return inForce
 }
 
 // checkIat refuses a signature that was dated ahead. How old it may be depended on the clock of a leader,
 // which nobody knows any more.
-func (j *policyInForce) checkIat(iat int64, t registry.Millis) error {
-	if ahead := iat - t.Unix(); ahead > j.MaxClockSkew && !j.first {
-		return wrong("iat is %d s after the entry: expected at most %d", ahead, j.MaxClockSkew)
+func (p *policyInForce) checkIat(iat int64, t registry.Millis) error {
+	if ahead := iat - t.Unix(); ahead > p.MaxClockSkew && !p.first {
+		return wrong("iat is %d s after the entry: expected at most %d", ahead, p.MaxClockSkew)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (v *verifier) record(h *History) (*Subject, error) {
 
 	switch {
 	case s.Status() == "" && s.Opening.Count > 0:
-		return nil, wrong("%s has standing %d in the map, which this version does not know", h.ID, s.Opening.Status)
+		return nil, wrong("%s has status %d in the map, which this version does not know", h.ID, s.Opening.Status)
 	case s.Status() == registry.Erased:
 		return s, checkErased(h, s, before)
 	case before != nil && before.Status() == registry.Erased:
@@ -76,7 +76,7 @@ func checkErased(h *History, s, before *Subject) error {
 	return nil
 }
 
-// apply judges one entry of a record by the rules of registry/DESIGN.md.
+// apply judges one entry of a record by the rules in registry/DESIGN.md.
 func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if s.history == nil {
 		s.history = registry.ReplayPast(id.Country(), *v.policies[0].Policy)
@@ -124,7 +124,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	return s.changeOrgStatus(e)
 }
 
-// changeOrgStatus adds the second leaf of an operation that changed the standing of its organisation.
+// changeOrgStatus adds the second leaf of an operation that changed the status of its organisation.
 func (s *Subject) changeOrgStatus(e *Entry) error {
 	status := s.orgStatus
 	if l := s.history.Lineage(); l.Kind == registry.Organisation {
@@ -135,7 +135,7 @@ func (s *Subject) changeOrgStatus(e *Entry) error {
 	case changed && e.OrgStatus == nil:
 		return wrong("the operation makes the organisation %s: expected the salt of a second leaf for that", status)
 	case !changed && e.OrgStatus != nil:
-		return wrong("the operation does not change the standing of an organisation: expected no second leaf")
+		return wrong("the operation does not change the status of an organisation: expected no second leaf")
 	case !changed:
 		return nil
 	}

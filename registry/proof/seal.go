@@ -234,5 +234,5 @@ func (EntryError) Error() string { return "an entry of the log is invalid" }
 // reasonError adds a reason to an error, and leaves its text as it is.
 type reasonError struct{ refusal, reason error }
 
-func (b reasonError) Error() string   { return b.refusal.Error() }
-func (b reasonError) Unwrap() []error { return []error{b.refusal, b.reason} }
+func (e reasonError) Error() string   { return e.refusal.Error() }
+func (e reasonError) Unwrap() []error { return []error{e.refusal, e.reason} }

@@ -122,7 +122,7 @@ func (s *Subject) Status() registry.Status {
 	return ""
 }
 
-// OrgStatus returns the standing of an organisation. It is empty for a passport. For a subject that is not a
+// OrgStatus returns the status of an organisation. It is empty for a passport. For a subject that is not a
 // record, the result has no meaning.
 func (s *Subject) OrgStatus() registry.OrgStatus {
 	switch s.Opening.Status.Organisation() {

@@ -17,7 +17,7 @@ func TestVerify(t *testing.T) {
 	vault := s.verify(s.bundle(s.vault, 0), nil)
 	switch r := vault.Record(s.vault); {
 	case r.OrgStatus() != registry.OrgActive:
-		t.Errorf("the vault: Standing() = %v, want %v", r.OrgStatus(), registry.OrgActive)
+		t.Errorf("the vault: OrgStatus() = %v, want %v", r.OrgStatus(), registry.OrgActive)
 	case r.History().InForce().Name != "Vault One":
 		t.Errorf("the vault: History().InForce().Name = %v, want Vault One", r.History().InForce().Name)
 	}
@@ -132,9 +132,9 @@ func TestVerifySubject(t *testing.T) {
 		k := merkle.StrandKey(string(s.alice), text)
 		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.mapProof(k)}}, nil)
 
-		// The scene's strand is accepted. An unknown disclosure is proved absent, with the standing 0.
+		// The scene's strand is accepted. An unknown disclosure is proved absent, with the status 0.
 		if got := a.Subject(k); got == nil || got.Opening.Status != want {
-			t.Errorf("disclosure %q: got %+v, want standing %d", text, got, want)
+			t.Errorf("disclosure %q: got %+v, want status %d", text, got, want)
 		}
 	}
 }
@@ -178,7 +178,7 @@ func TestJoinCombinesPages(t *testing.T) {
 	first.Record.More = true
 	from, more := first.Next()
 	if from != 2 || !more {
-		t.Fatalf("the next page begins at %d, %v, want 2, after the create and its standing", from, more)
+		t.Fatalf("the next page begins at %d, %v, want 2, after the create and its status", from, more)
 	}
 
 	s.mustApply("vault", s.draft(registry.Update, s.vault, organisation("Vault One", "https://two.example/")))

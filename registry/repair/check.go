@@ -62,7 +62,7 @@ func (m Mark) checkErased(record *proof.Subject) Outstanding {
 	return Outstanding{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
 }
 
-// checkCount is the rule for a reader who knows only the number of entries and the standing.
+// checkCount is the rule for a reader who knows only the number of entries and the status.
 func (m Mark) checkCount(record *proof.Subject) (n Outstanding) {
 	switch {
 	case m.Status.Record() == merkle.Deactivated && record.Status() == registry.Active:

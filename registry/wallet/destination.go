@@ -16,10 +16,11 @@ import (
 // A move's destination cannot be changed, so a refused arrival strands the passport for good. A country's log continues the
 // entries that it has of a passport. After a restore, these may differ from the entries in the passport's history.
 
-// CheckDestination asks the recipient whether it can take a passport from the donor. Call it before a transfer is signed, as Move
-// does. The error's kind is Conflict if the recipient cannot. A move that the donor has lost in a restore may be repeated.
+// CheckDestination asks the destination whether it can take a passport from the source. Call it before a transfer is signed, as
+// Move does. The error's kind is Conflict if the destination cannot. A move that the source has lost in a restore may be
+// repeated.
 //
-// The recipient's proof is verified if the wallet trusts its log. Otherwise the node's word serves.
+// The destination's proof is verified if the wallet trusts its log. Otherwise the node's word serves.
 func (w *Wallet) CheckDestination(ctx context.Context, source, destination *client.Client, id registry.ID) error {
 	here, _, err := source.Bundle(ctx, id, proof.Query{}, true)
 	if err != nil {
@@ -34,7 +35,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, source, destination *clie
 		return err
 	}
 
-	if logged.Count > left.Count { // the passport may have arrived there by a move that the donor has lost
+	if logged.Count > left.Count { // the passport may have arrived there by a move that the source has lost
 		home, err := bundleAtHome(ctx, destination, id)
 		if err != nil && !errors.Is(err, registry.Misdirected) {
 			return err
@@ -126,8 +127,8 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// erasedAfterArrival reports whether a passport has reached the country to from a donor, and is erased now. No history is left to
-// compare. If that country was restored since the passport left it, the erased record may be the one of the earlier stay.
+// erasedAfterArrival reports whether a passport has reached the country to from a source, and is erased now. No history is left
+// to compare. If that country was restored since the passport left it, the erased record may be the one of the earlier stay.
 // home may be nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
@@ -142,7 +143,7 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 
-// hasMove reports whether the history in a passport's present country has the move that a donor has closed, or else the lost
+// hasMove reports whether the history in a passport's present country has the move that a source has closed, or else the lost
 // move that it repeats.
 func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
@@ -150,7 +151,7 @@ func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	}
 
 	entries := closed.Record.Entries
-	if len(entries) == 0 { // the donor has purged the transfer
+	if len(entries) == 0 { // the source has purged the transfer
 		return slices.ContainsFunc(home.Record.Closings, func(c proof.Closing) bool { return closedBy(c) == closed.Country() })
 	}
 	transfer := entries[len(entries)-1].JWS

@@ -19,13 +19,13 @@ func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	return d
 }
 
-// Closing is the bundle of a passport that its donor has closed. The recipient verifies it.
+// Closing is the bundle of a passport that its source has closed. The destination verifies it.
 type Closing struct {
 	Bundle *proof.Bundle
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing with the granted strands that the passport still has. The donor is told of
+// FetchClosing fetches a Closing with the granted strands that the passport still has. The source is told of
 // no others. fetch is client.Client.Bundle for the passport, and its error is returned.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})
@@ -62,7 +62,7 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	return nil
 }
 
-// Arrival signs the statement that goes to the recipient with c.Pages. key is in the rotation of the
+// Arrival signs the statement that goes to the destination with c.Pages. key is in the rotation of the
 // transfer.
 func (c Closing) Arrival(key jws.Signer, source registry.Country, now time.Time) (string, error) {
 	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: source, Seal: registry.DigestOf(c.Bundle.Seal.Root),

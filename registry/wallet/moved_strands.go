@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fetchClosing fetches the closing with all granted strands: those of this wallet, and those that the donor shows to
-// the holder. What does not travel with the arrival never reaches the recipient, so a failure that may pass ends the
+// fetchClosing fetches the closing with all granted strands: those of this wallet, and those that the source shows to
+// the holder. What does not travel with the arrival never reaches the destination, so a failure that may pass ends the
 // attempt.
 func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	fetch := func(q proof.Query) (*proof.Bundle, []byte, error) { return m.Source.Bundle(ctx, m.ID, q, true) }
@@ -58,7 +58,7 @@ func sourceOf(h *proof.History) registry.Country {
 	return country
 }
 
-// checkStrands warns of each granted strand that the recipient lacks. An earlier run may have brought the passport
+// checkStrands warns of each granted strand that the destination lacks. An earlier run may have brought the passport
 // without it.
 func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 	granted := slices.DeleteFunc(slices.Clone(m.granted), func(d registry.Disclosure) bool {

@@ -27,7 +27,7 @@ type Move struct {
 	Transfer func(context.Context) error
 
 	Wait     time.Duration // wait for the end of the recovery window if it is at most so far away
-	Overdue  time.Duration // how long after that end the donor may take to close the passport
+	Overdue  time.Duration // how long after that end the source may take to close the passport
 	Discreet bool          // see Closing.LeaveBehind
 }
 
@@ -37,14 +37,14 @@ type mover struct {
 	granted []registry.Disclosure
 }
 
-// Move takes a move as far as it can go now, and returns the donor's answer to the last step. It keeps no
+// Move takes a move as far as it can go now, and returns the source's answer to the last step. It keeps no
 // state: the two registries say which step is next. The error's kind is Unavailable while the transfer can
-// still be undone; call Move again then. Make sure before that the recipient takes passports. Move calls CheckDestination
+// still be undone; call Move again then. Make sure before that the destination takes passports. Move calls CheckDestination
 // before the transfer is signed.
 //
 // Move also repeats a finished move that either registry has lost in a restore.
 //
-// Granted strands travel also if another device keeps them: the donor shows them to the holder of move.Key.
+// Granted strands travel also if another device keeps them: the source shows them to the holder of move.Key.
 func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
 	m := mover{Wallet: w, Move: move}
 	from, err := m.Source.Registry(ctx)
@@ -78,7 +78,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 	return result, nil
 }
 
-// leave returns nil once the donor has closed the passport.
+// leave returns nil once the source has closed the passport.
 func (m *mover) leave(ctx context.Context) error {
 	signed := false
 	waiting := false
@@ -128,7 +128,7 @@ func (m *mover) leave(ctx context.Context) error {
 	}
 }
 
-// arrive brings the passport to the recipient, unless it is there. It returns the statement of the arrival.
+// arrive brings the passport to the destination, unless it is there. It returns the statement of the arrival.
 func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
 	closing, err := m.fetchClosing(ctx)
 	if err == nil && m.Discreet {
@@ -162,7 +162,7 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 		return err
 	}
 
-	// A recipient with other entries may take the passport, but could never prove it.
+	// A destination with other entries may take the passport, but could never prove it.
 	refusal := registry.Errorf(registry.Conflict, "the passport %s has not arrived: the log of country %s has other entries of it "+
 		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
 		m.ID, m.To)
@@ -180,8 +180,8 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 	return err
 }
 
-// keepArrival keeps the recipient's proof. A wallet that has taken the donor's word for its key now takes the
-// recipient's too.
+// keepArrival keeps the destination's proof. A wallet that has taken the source's word for its key now takes the
+// destination's too.
 func (m *mover) keepArrival(ctx context.Context) error {
 	if m.Dir == "" {
 		return nil

@@ -56,7 +56,7 @@ func TestMonitor(t *testing.T) {
 		{name: "a reminder", hour: 64, check: changed("b"), wantNotices: 1},
 		{name: "the clock went back", hour: 1, check: changed("b"), wantNotices: 1},
 		{name: "all is well", hour: 65, check: passed, wantNotices: 0},
-		{name: "a lie", hour: 66, check: unverifiable, wantNotices: 1},
+		{name: "misbehaviour", hour: 66, check: unverifiable, wantNotices: 1},
 	} {
 		m.Now = start.Add(step.hour * time.Hour)
 		notices = 0

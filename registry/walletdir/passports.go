@@ -40,7 +40,7 @@ type lastSent struct {
 	Operation string `json:"operation"`
 }
 
-// NoteSent records an operation that a registry has accepted, so that List includes its passport even without a proof.
+// NoteSent records an operation that a registry has accepted, so that ListPassports includes its passport even without a proof.
 func NoteSent(dir wallet.Dir, registryURL string, l wallet.Letter) error {
 	if dir == "" || l.IsStatement() {
 		return nil

@@ -56,7 +56,7 @@ type Overview struct {
 	Leader         string `json:"leader,omitempty"` // name; empty if no leader is known
 	Term           uint64 `json:"term"`
 	Commit         uint64 `json:"commit"` // commit index that Node knows
-	ClusterVersion uint32 `json:"level"`  // the cluster version
+	ClusterVersion uint32 `json:"level"`
 
 	// Removed says that Node is no longer a cluster member. The overview then has only Node's local view.
 	Removed bool `json:"removed,omitempty"`

@@ -21,7 +21,7 @@ const (
 	HeaderGrowth = "Dcann-Growth"
 )
 
-// ConsistencyProof is a consistency proof (RFC 6962): the log with this size and root extends a smaller log. It does not prove who
+// ConsistencyProof shows that the log with this size and root extends a smaller log (RFC 6962). It does not prove who
 // signed either one.
 type ConsistencyProof struct {
 	Size int64
@@ -31,9 +31,9 @@ type ConsistencyProof struct {
 
 // String returns the value of HeaderGrowth: the old size, the new size, the old root, the new root and the hashes of the
 // proof, with spaces between them. Hashes are in base64.
-func (g ConsistencyProof) String() string {
-	text := fmt.Appendf(nil, "%d %d %s %s", g.From.Size, g.Size, g.From.Root, g.Root)
-	for _, hash := range g.From.ConsistencyProof {
+func (cp ConsistencyProof) String() string {
+	text := fmt.Appendf(nil, "%d %d %s %s", cp.From.Size, cp.Size, cp.From.Root, cp.Root)
+	for _, hash := range cp.From.ConsistencyProof {
 		text = fmt.Appendf(text, " %s", hash)
 	}
 	return string(text)
@@ -43,9 +43,9 @@ var errConsistencyProof = registry.Errorf(registry.Unverifiable, "the header %s 
 
 // ParseConsistencyProof reads the value of HeaderGrowth, and verifies the proof. The error's kind is Unverifiable.
 func ParseConsistencyProof(text string) (ConsistencyProof, error) {
-	var g ConsistencyProof
+	var cp ConsistencyProof
 	words := strings.Fields(text)
-	if _, err := fmt.Sscanf(text, "%d %d", &g.From.Size, &g.Size); err != nil || len(words) < 4 {
+	if _, err := fmt.Sscanf(text, "%d %d", &cp.From.Size, &cp.Size); err != nil || len(words) < 4 {
 		return ConsistencyProof{}, errConsistencyProof
 	}
 
@@ -57,12 +57,12 @@ func ParseConsistencyProof(text string) (ConsistencyProof, error) {
 		}
 		hashes = append(hashes, hash)
 	}
-	g.From.Root = hashes[0]
-	g.Root = hashes[1]
-	g.From.ConsistencyProof = hashes[2:]
+	cp.From.Root = hashes[0]
+	cp.Root = hashes[1]
+	cp.From.ConsistencyProof = hashes[2:]
 
-	if merkle.CheckConsistency(g.From.ConsistencyProof, g.Size, g.Root, g.From.Size, g.From.Root) != nil {
+	if merkle.CheckConsistency(cp.From.ConsistencyProof, cp.Size, cp.Root, cp.From.Size, cp.From.Root) != nil {
 		return ConsistencyProof{}, errConsistencyProof
 	}
-	return g, nil
+	return cp, nil
 }

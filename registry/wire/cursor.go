@@ -8,13 +8,13 @@ import (
 
 // Cursor is a point in a registry's history that a client may store and send back later. It is either a
 // change feed position (event IDs, ParamAfter, HeaderLastEventID) or a Raft log index (HeaderIndex,
-// ParamMinIndex). It includes the feed's incarnation, because a registry restored from a
+// ParamMinIndex). It includes the epoch of the feed's timeline, because a registry restored from a
 // backup reuses numbers for different entries.
 //
-// Its text form is <incarnation>.<number>, or "start" for the point before the first entry. A bare number is
-// also allowed, and refers to the registry's current incarnation. The zero Cursor is "start".
+// Its text form is <epoch>.<number>, or "start" for the point before the first entry. A bare number is
+// also allowed, and refers to the registry's current timeline. The zero Cursor is "start".
 type Cursor struct {
-	Epoch uint64 // 0: the current incarnation
+	Epoch uint64 // 0: the current timeline
 	Next  uint64 // the number in the text, plus 1; 0: the beginning
 }
 
@@ -30,7 +30,7 @@ func CursorAt(epoch, number uint64) Cursor { return Cursor{epoch, number + 1} }
 // Number returns the number in the text, or 0 for the beginning.
 func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 
-// Before reports whether c is earlier than d. It compares the incarnations first, and then the numbers.
+// Before reports whether c is earlier than d. It compares the epochs first, and then the numbers.
 func (c Cursor) Before(d Cursor) bool {
 	if c.Epoch != d.Epoch {
 		return c.Epoch < d.Epoch
@@ -85,7 +85,7 @@ func parseNumber(s string) (uint64, bool) {
 }
 
 func badCursor(text string) error {
-	return fmt.Errorf("%.60q is not a valid journal position: expected <incarnation>.<number> (as the registry returned it), "+
+	return fmt.Errorf("%.60q is not a valid journal position: expected <epoch>.<number> (as the registry returned it), "+
 		"a single number, or the word %s",
 		text, CursorStart)
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A cursor is written as INCARNATION.NUMBER or NUMBER. It stores the number plus one, so that the zero value is
+// A cursor is written as EPOCH.NUMBER or NUMBER. It stores the number plus one, so that the zero value is
 // "start".
 func TestCursor(t *testing.T) {
 	t.Parallel()
@@ -25,11 +25,11 @@ func TestCursor(t *testing.T) {
 			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
 		}
 		if text != "start" && CursorAt(want.Epoch, want.Number()) != want {
-			t.Errorf("%s: CursorAt with its incarnation and its number %d gives a different cursor", text, want.Number())
+			t.Errorf("%s: CursorAt with its epoch and its number %d gives a different cursor", text, want.Number())
 		}
 	}
 
-	// Missing parts, other spellings of a number, an explicit incarnation 0, and numbers from 2^63 on are refused.
+	// Missing parts, other spellings of a number, an explicit epoch 0, and numbers from 2^63 on are refused.
 	for _, text := range []string{"", ".", "1.", ".1", "0.1", "01", "1.01", "+1", "-1", "1.2.3", " 1", "1_0", "0x1", "Start",
 		"9223372036854775808", "18446744073709551616", strings.Repeat("9", 100)} {
 		if c, err := ParseCursor(text); err == nil {
@@ -38,7 +38,7 @@ func TestCursor(t *testing.T) {
 	}
 }
 
-// Cursors are ordered by incarnation and then by number, with "start" before all others.
+// Cursors are ordered by epoch and then by number, with "start" before all others.
 func TestCursorBefore(t *testing.T) {
 	t.Parallel()
 	order := []Cursor{{}, CursorAt(0, 0), CursorAt(0, 9), CursorAt(1, 0), CursorAt(1, 5), CursorAt(2, 3)}

@@ -63,7 +63,7 @@ const (
 const (
 	// HeaderIndex is a Cursor with a Raft index. The response reflects every entry up to that index. After a
 	// write, it is at least that write's index. To read its own writes, a client sends it back as
-	// ParamMinIndex to any node of the country. Its incarnation also applies to the positions and indexes in
+	// ParamMinIndex to any node of the country. Its epoch also applies to the positions and indexes in
 	// the body.
 	HeaderIndex = "Dcann-Index"
 	// HeaderStaleness is the age of a read's response, in whole seconds. The response includes every write
@@ -93,7 +93,7 @@ const StalenessUnknown = "unknown"
 
 // The query parameters.
 const (
-	ParamConsistency = "consistency" // bounded (default), linearizable or stale: registry/DESIGN.md
+	ParamConsistency = "consistency" // bounded (default), linearizable or stale
 	ParamMinIndex    = "min_index"   // a Cursor: wait until this node has applied that index
 	ParamAfter       = "after"       // exclusive: a Cursor (events), a seq (history) or next (organisations)
 	ParamLimit       = "limit"

@@ -100,7 +100,7 @@ func (e *Endpoints) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*[]string)(e))
 }
 
-// AccreditationStatus is an organisation's accreditation status. Since is the registry time at which Status last
+// AccreditationStatus says whether an organisation is accredited. Since is the registry time at which Status last
 // changed. Epoch and Reason come from the last status statement.
 type AccreditationStatus struct {
 	Status registry.OrgStatus `json:"status"`
@@ -160,7 +160,7 @@ type Submitted struct {
 
 // BatchLine is one line of the response to POST /v1/operations/batch. The lines are in request order. ID and
 // Op are absent if the line could not be parsed as an operation. The operation is visible on every node from
-// Index onwards. Index belongs to the incarnation in the response's Dcann-Index header.
+// Index onwards. Index belongs to the epoch in the response's Dcann-Index header.
 type BatchLine struct {
 	Status   int           `json:"status"` // 201, 200, or the status of Problem
 	ID       registry.ID   `json:"id,omitzero"`
@@ -198,12 +198,12 @@ type Registry struct {
 	Contact string `json:"contact,omitzero"`
 }
 
-// Timeline is the current incarnation of a registry's change feed. A new one starts after a
+// Timeline is a continuous history of a registry's change feed. A new one starts after a
 // restore, or after a recovery that may have lost entries.
 type Timeline struct {
 	Epoch    uint64 `json:"number"`   // as in Cursor
 	Name     string `json:"name"`     // random, 32 hexadecimal digits
-	Position uint64 `json:"position"` // its first position; earlier entries are shared with the previous incarnation
+	Position uint64 `json:"position"` // its first position; earlier entries are shared with the previous timeline
 }
 
 // Limits are the limits of the HTTP interface. Sizes are in bytes.

@@ -10,7 +10,7 @@
 //	zone/      the root zone
 //	records/   cached answers, and how many log entries were seen of each record; fewer entries later reveal a rollback
 //	logs/      the largest checkpoint (signed tree head) seen of each transparency log
-//	evidence/  a file for each "lie": a proof that a transparency log has misbehaved
+//	evidence/  a file for each proof that a transparency log has misbehaved
 package server
 
 import (
@@ -141,7 +141,8 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 	s.resolver = resolver.New(trust, options)
 
-	c.HTTP.Metrics.MustRegister(s.fetches, telemetry.FollowMetrics(s.resolver.FollowLag), telemetry.NewTransportMetrics(s.resolver.Stats),
+	c.HTTP.Metrics.MustRegister(s.fetches, telemetry.FollowMetrics(s.resolver.FollowLag),
+		telemetry.NewTransportMetrics(s.resolver.Stats),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
@@ -271,7 +272,7 @@ func (s *Server) health() ([]string, error) {
 		warnings = append(warnings, s.config.Warnings()...)
 	}
 	if n := s.evidence(); n > 0 {
-		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))
+		warnings = append(warnings, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", n))
 	}
 
 	s.mu.Lock()

@@ -1,4 +1,4 @@
-// Package telemetry has the metrics of a server's resolver, and logs when a server's lookups in a country fail, and when they recover.
+// Package telemetry has the metrics of a server's resolver, and logs when its lookups in a country fail, and when they recover.
 package telemetry
 
 import (
@@ -40,7 +40,7 @@ type outage struct {
 	logged   bool
 }
 
-// NewFetchLog returns a Log for the resolver that keeps its evidence in cache.
+// NewFetchLog returns a FetchLog for the resolver that keeps its evidence in cache.
 func NewFetchLog(log *slog.Logger, cache resolver.Dir) *FetchLog {
 	return &FetchLog{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
 }

@@ -38,7 +38,7 @@ type Facts struct {
 	Provider, Company *grant.Party // nil if not proved; the checks of that party are then skipped
 }
 
-// GrantStatus is a grant's status, as shown to its holder.
+// GrantStatus is what a holder is shown of a grant's state.
 type GrantStatus struct {
 	Status   string // vault.Live, or why the grant allows nothing
 	Disputed bool   // a receipt has ended the grant, and its vault still lists it as live or paused

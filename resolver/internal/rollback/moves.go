@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file checks that a passport's histories in several countries are consistent. A source registry (donor in the
-// code) is one that the passport has left. It closes the passport's history, and later purges it.
+// This file checks that a passport's histories in several countries are consistent. A source registry
+// is one that the passport has left. It closes the passport's history, and later purges it.
 
 // History summarises what one country has proved of a passport that has moved.
 type History struct {
@@ -119,15 +119,15 @@ func (a History) lacksStay(source History) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// LostStays returns how many source registries, from the start of donors, are missing from a's history because a
+// LostStays returns how many source registries, from the start of sources, are missing from a's history because a
 // restore has lost the passport's return.
 func (a History) LostStays(sources []History) int {
 	next := a
-	for i, d := range slices.Backward(sources) {
-		if a.lacksStay(d) && next.restoredSince(d) && !a.continuesRepeated(d) {
+	for i, source := range slices.Backward(sources) {
+		if a.lacksStay(source) && next.restoredSince(source) && !a.continuesRepeated(source) {
 			return i + 1
 		}
-		next = d
+		next = source
 	}
 	return 0
 }

@@ -35,7 +35,7 @@ func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 	}
 }
 
-// Country xa was restored, and shows a passport. The donor xb says that the passport has moved there after 6 entries.
+// Country xa was restored, and shows a passport. The source xb says that the passport has moved there after 6 entries.
 func TestRestoreOfDestinationLosesStays(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	for name, test := range map[string]struct {
@@ -65,7 +65,7 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 	}
 }
 
-// The donor's closing differs from the one that xb shows, and is dated before any restore.
+// The source's closing differs from the one that xb shows, and is dated before any restore.
 func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},

@@ -18,7 +18,7 @@ type Country struct {
 	Limits  *Limits
 	Breaker *Breaker
 
-	hedges   budget // for copies of a stalled request
+	hedges   budget // for stalled requests
 	attempts budget // for attempts at another node while the first is slow
 	retries  retryBudget
 

@@ -112,14 +112,14 @@ func (t *httpCall) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	return &whole, nil
 }
 
-// isFinalRefusal reports whether the node itself has rejected a request, so that it would reject a copy too. A 429 is
+// isFinalRefusal reports whether the node itself has rejected a request, so that it would reject a hedge too. A 429 is
 // not final.
 func isFinalRefusal(response *http.Response) bool {
 	isProblem := strings.HasPrefix(response.Header.Get("Content-Type"), "application/problem+json")
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
 }
 
-// trace counts the steps of connection setup as progress of this request, but not of the node. A copy's DNS lookup and
+// trace counts the steps of connection setup as progress of this request, but not of the node. A hedge's DNS lookup and
 // TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process that hangs.
 func (t *httpCall) trace() *httptrace.ClientTrace {
 	connecting := func() {

@@ -13,7 +13,7 @@ import (
 const checkEvery = 100 * time.Millisecond
 
 // Sender is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a duplicate (a
-// copy) on another connection, and returns the first complete response. The original request keeps running, so no
+// hedge) on another connection, and returns the first complete response. The original request keeps running, so no
 // progress is lost on a slow link.
 type Sender struct {
 	Node *Node
@@ -51,7 +51,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 	return result.response, result.err
 }
 
-// exchange is one request with its copies. Only the original and the latest copy are kept alive.
+// exchange is one request with its hedges. Only the original and the latest hedge are kept alive.
 type exchange struct {
 	sender   Sender
 	request  *http.Request
@@ -59,7 +59,7 @@ type exchange struct {
 	ended    chan *httpCall
 
 	original *httpCall
-	latest   *httpCall // the original, until there is a copy
+	latest   *httpCall // the original, until there is a hedge
 	hedges   int
 	running  int
 	claim    claim
@@ -88,7 +88,7 @@ func (x *exchange) run(ctx context.Context) *httpCall {
 	return x.original
 }
 
-// check sends a copy if the request has stalled, and cancels the copy if the original has recovered.
+// check sends a hedge if the request has stalled, and cancels the hedge if the original has recovered.
 func (x *exchange) check(ctx context.Context) {
 	original := x.original.status()
 	latest := x.latest.status()
@@ -116,8 +116,8 @@ func (x *exchange) check(ctx context.Context) {
 	x.start(ctx)
 }
 
-// hedgesWereNeedless reports whether the original request would have succeeded without copies. That is always assumed
-// at a slow node, where a copy that wins has probably only found a shorter queue.
+// hedgesWereNeedless reports whether the original request would have succeeded without hedges. That is always assumed
+// at a slow node, where a hedge that wins has probably only found a shorter queue.
 func (x *exchange) hedgesWereNeedless(result *httpCall) bool {
 	if !result.decides() {
 		return false

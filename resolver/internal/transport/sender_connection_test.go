@@ -16,7 +16,7 @@ import (
 
 type connectionKey struct{}
 
-// With HTTP/2, a copy would otherwise share the dead connection of its original.
+// With HTTP/2, a hedge would otherwise share the dead connection of its original.
 func TestHedgeUsesAnotherConnection(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		var once sync.Once
@@ -50,7 +50,7 @@ func TestHedgeUsesAnotherConnection(t *testing.T) {
 		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "https://example.com", nil)
 		response, err := Sender{Node: NewCountry(time.Now).Node("a"), Next: next, MaxBytes: 100}.RoundTrip(r)
 		if err != nil {
-			t.Fatalf("got %v, want the copy's response", err)
+			t.Fatalf("got %v, want the hedge's response", err)
 		}
 		response.Body.Close()
 	})

@@ -71,15 +71,15 @@ func TestFirstGoodResponseWins(t *testing.T) {
 		winner  string
 		sent    int64
 	}{
-		"a quick node":                 {[]reply{quick}, "1?", 1},
-		"a failure is not copied":      {[]reply{{0, http.StatusBadGateway}, quick}, "1?", 1},
-		"a lost request":               {[]reply{lost, quick}, "2?", 2},
-		"a lost copy":                  {[]reply{lost, lost, quick}, "3?", 3},
-		"a slow node":                  {[]reply{slow}, "1?", 2},
-		"a rate-limited copy":          {[]reply{slow, {0, http.StatusTooManyRequests}}, "1?", 2},
-		"a copy at another server":     {[]reply{slow, {0, http.StatusNotFound}}, "1?", 2},
-		"a copy that the node refuses": {[]reply{lost, {0, http.StatusGone}}, "2?", 2},
-		"a proxy gives up":             {[]reply{{1100 * time.Millisecond, http.StatusGatewayTimeout}, quick}, "2?", 2},
+		"a quick node":                  {[]reply{quick}, "1?", 1},
+		"a failure is not copied":       {[]reply{{0, http.StatusBadGateway}, quick}, "1?", 1},
+		"a lost request":                {[]reply{lost, quick}, "2?", 2},
+		"a lost hedge":                  {[]reply{lost, lost, quick}, "3?", 3},
+		"a slow node":                   {[]reply{slow}, "1?", 2},
+		"a rate-limited hedge":          {[]reply{slow, {0, http.StatusTooManyRequests}}, "1?", 2},
+		"a hedge at another server":     {[]reply{slow, {0, http.StatusNotFound}}, "1?", 2},
+		"a hedge that the node refuses": {[]reply{lost, {0, http.StatusGone}}, "2?", 2},
+		"a proxy gives up":              {[]reply{{1100 * time.Millisecond, http.StatusGatewayTimeout}, quick}, "2?", 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &script{replies: c.replies}
@@ -96,7 +96,7 @@ func TestOnlyNeedlessHedgesUseBudget(t *testing.T) {
 		lostOnce := func() string { return send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}) }
 		for i := range 3 * hedgeBurst {
 			if got := lostOnce(); got != "2?" {
-				t.Fatalf("lost request %d: got %q, want the copy's response", i, got)
+				t.Fatalf("lost request %d: got %q, want the hedge's response", i, got)
 			}
 		}
 
@@ -105,12 +105,12 @@ func TestOnlyNeedlessHedgesUseBudget(t *testing.T) {
 			send(node, slow)
 		}
 		if hedges, most := slow.sent.Load()-110, int64(hedgeBurst+110/responsesPerHedge); hedges > most {
-			t.Errorf("a slow node has got %d copies, want at most %d", hedges, most)
+			t.Errorf("a slow node has got %d hedges, want at most %d", hedges, most)
 		}
 
 		time.Sleep(refillAfter)
 		if got := lostOnce(); got != "2?" {
-			t.Errorf("after a quiet minute: got %q, want the copy's response", got)
+			t.Errorf("after a quiet minute: got %q, want the hedge's response", got)
 		}
 	})
 }
@@ -133,7 +133,7 @@ func exhaust(b *budget) {
 	c.settle(true)
 }
 
-// timeToHedge loses a request, and returns when its copy was sent.
+// timeToHedge loses a request, and returns when its hedge was sent.
 func timeToHedge(node *Node) time.Duration {
 	began := time.Now()
 	send(node, &script{replies: []reply{lost, {0, http.StatusOK}}})
@@ -148,7 +148,7 @@ func TestStallTimeFollowsUsualResponseTime(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			if got := timeToHedge(usually(latency)); got != want {
-				t.Errorf("with responses after %s: got a copy after %s, want %s", latency, got, want)
+				t.Errorf("with responses after %s: got a hedge after %s, want %s", latency, got, want)
 			}
 		})
 	}
@@ -179,7 +179,7 @@ func TestWinningHedgeAtSlowNodeUsesBudget(t *testing.T) {
 		}
 		after, _ := node.country.Hedges()
 		if hedges, most := after-before, uint64(hedgeBurst+requests/responsesPerHedge); hedges < hedgeBurst || hedges > most {
-			t.Errorf("got %d copies, want %d to %d", hedges, hedgeBurst, most)
+			t.Errorf("got %d hedges, want %d to %d", hedges, hedgeBurst, most)
 		}
 	})
 }
@@ -200,7 +200,7 @@ func TestRequestBehindEarlierResponsesIsNotCopied(t *testing.T) {
 		s := &script{replies: []reply{{5 * time.Second, http.StatusOK}}}
 		send(node, s)
 		if got := s.sent.Load(); got != 1 {
-			t.Errorf("got %d requests, want no copy", got)
+			t.Errorf("got %d requests, want no hedge", got)
 		}
 	})
 }

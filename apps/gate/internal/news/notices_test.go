@@ -25,7 +25,7 @@ const frenchShop = "did:dcann:fr:shop"
 
 // notifierFor returns a notifier for which every company has this domain and status. A notice is the POST with which a gate
 // tells a company to poll its change feed.
-func notifierFor(domain string, standing registry.OrgStatus, transport http.RoundTripper) *Notifier {
+func notifierFor(domain string, orgStatus registry.OrgStatus, transport http.RoundTripper) *Notifier {
 	c := NotifierOptions{
 		Provider:  "did:dcann:fr:vault",
 		Now:       time.Now,
@@ -33,7 +33,7 @@ func notifierFor(domain string, standing registry.OrgStatus, transport http.Roun
 		Transport: transport,
 	}
 	return NewNotifier(c, func(context.Context, registry.ID) grant.Party {
-		return grant.Party{Record: &registry.Record{Domain: domain}, OrgStatus: standing}
+		return grant.Party{Record: &registry.Record{Domain: domain}, OrgStatus: orgStatus}
 	})
 }
 
@@ -155,11 +155,11 @@ func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 
 	// A company that is not accredited yet, and a reserved domain.
 	unproved := map[string]registry.OrgStatus{"example.com": registry.OrgPending, "shop.example": registry.OrgActive}
-	for domain, standing := range unproved {
+	for domain, orgStatus := range unproved {
 		d := &fakeDomain{status: 202}
-		n := notifierFor(domain, standing, d)
+		n := notifierFor(domain, orgStatus, d)
 		if _, err := n.send(t.Context(), frenchShop); err != nil || d.posts != 0 {
-			t.Errorf("%s, %s: %d notices and the error %v, want neither", domain, standing, d.posts, err)
+			t.Errorf("%s, %s: %d notices and the error %v, want neither", domain, orgStatus, d.posts, err)
 		}
 		n.Close()
 	}

@@ -36,7 +36,7 @@ func (v Verdict) Known() bool { return v == Approved || v == Declined || v == Pa
 // Decision is a verdict on an application as it was read.
 type Decision struct {
 	Verdict       Verdict                  `json:"verdict"`
-	Operation     string                   `json:"operation"` // the organisation's head; a status names its hash, so it proves the details
+	Operation     string                   `json:"operation"` // the head; a status names its hash, so it proves the details
 	Accreditation wire.AccreditationStatus `json:"standing"`
 	Epoch         uint64                   `json:"epoch"`
 	Reason        string                   `json:"reason,omitzero"` // goes into the status, for everybody to read
@@ -291,7 +291,7 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // nothing proves Standing
+	} else if d.Epoch > 1 { // nothing proves Accreditation
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The cluster is at version ("level") 1, and both nodes support 2, so cluster upgrade must ask for 2.
+// The cluster is at version 1, and both nodes support 2, so cluster upgrade must ask for 2.
 func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
@@ -40,7 +40,7 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 
 		code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
 		if code != program.ExitOK || sent != "2" || !strings.Contains(stderr, "the cluster version is 2, it was 1") {
-			t.Fatalf("exit code %d, sent level %q, %s: expected success, and a rise from version 1 to 2", code, sent, stderr)
+			t.Fatalf("exit code %d, sent version %q, %s: expected success, and a rise from version 1 to 2", code, sent, stderr)
 		}
 	})
 }

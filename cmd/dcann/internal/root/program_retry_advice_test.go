@@ -19,13 +19,13 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 
-		// The recipient is a real registry, which says that it is federated.
+		// The destination is a real registry, which says that it is federated.
 		abroad, _ := devNode(t, func(c *node.Config) { c.Country = "xb" })
 		target, err := url.Parse(abroad)
 		if err != nil {
 			t.Fatal(err)
 		}
-		recipient := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		destination := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != wire.PathRegistry {
 				httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
 				return
@@ -33,12 +33,12 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 			w.Header().Set("Content-Type", wire.TypeJSON)
 			_, _ = w.Write([]byte(`{"country":"xb","federated":true}`))
 		}))
-		defer recipient.Close()
+		defer destination.Close()
 		p := newPerson(t, address, "a.pem")
 		id := p.mustRun("passport", "create", "--rotation", p.file("a.pem"))
 
 		p.interceptPosts(dropRequest)
-		args := []string{"passport", "move", "--yes", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
+		args := []string{"passport", "move", "--yes", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", destination.URL, id}
 		code, _, output := p.run(t.Context(), args...)
 		if code != program.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
 			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, program.ExitUnavailable)

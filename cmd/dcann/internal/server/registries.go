@@ -109,7 +109,7 @@ func (s *registrySettings) open(a *program.Session, data string, metrics prometh
 		[]string{"country", "result"})
 	metrics.MustRegister(fetches, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 		Help: "Files with evidence against a log."}, func() float64 {
-		all, _ := os.ReadDir(filepath.Join(data, resolverDir, string(resolver.Evidence))) // absent until the first lie
+		all, _ := os.ReadDir(filepath.Join(data, resolverDir, string(resolver.Evidence))) // absent until a log misbehaves
 		return float64(len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") })))
 	}))
 	if r.zone != nil {

@@ -67,7 +67,7 @@ func (l *listing) with(e *accreditation.Entry) *listing {
 	return &next
 }
 
-// sameApplication also compares the uses that wait, because their approval changes neither the head nor the standing.
+// sameApplication also compares the uses that wait, because their approval changes neither the head nor the status.
 func sameApplication(a, b *accreditation.Entry) bool {
 	return a.Head == b.Head && a.Accreditation == b.Accreditation && slices.Equal(a.Uses, b.Uses)
 }

@@ -26,7 +26,7 @@ func (d *Desk) search(l *listing, open []*row, words []string) ([]*row, error) {
 }
 
 // lastEntry returns an organisation's entry in the list. If the registry no longer lists it, the entry has only what the
-// newest note says of its identity, and no standing.
+// newest note says of its identity, and no status.
 func lastEntry(l *listing, id registry.ID, all []note) accreditation.Entry {
 	if e := l.entry(id); e != nil {
 		return *e

@@ -186,7 +186,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		_ = program.PrintLine(w, "survives the loss of any one machine: %s", program.Visible(answer))
 	}
 
-	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own sicknesses
+	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own health faults
 	for _, n := range o.Nodes {
 		if n.Unreachable != "" {
 			_ = program.PrintLine(w, "%s", program.Visible(n.Unreachable))
@@ -204,7 +204,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 				_ = program.PrintLine(w, "%s", program.Visible(n.Name+" is "+grade+": "+s.Reason))
 			}
 		}
-		if n.ClockDoubt != "" && n.Fitness == "" { // otherwise it is among the sicknesses
+		if n.ClockDoubt != "" && n.Fitness == "" { // otherwise it is among the health faults
 			_ = program.PrintLine(w, "%s", program.Visible(n.ClockDoubt))
 		}
 	}

@@ -15,7 +15,8 @@ func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 	var out strings.Builder
 	writeOverview(&out, wire.Overview{Node: "n2", Term: 7, ClusterVersion: 1, Nodes: []wire.NodeStatus{
 		{Name: "n1", Address: "a:1", Voter: true},
-		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1, MaxClusterVersion: 1, Version: "v1"},
+		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1,
+			MaxClusterVersion: 1, Version: "v1"},
 		{Name: "r1", Address: "a:3"},
 	}})
 

@@ -123,7 +123,8 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 }
 
 // findVoters returns the voters of --node, or else those that the leader knows. With --node, cluster is empty.
-func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []peerrpc.Peer, cluster wire.Overview, err error) {
+func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []peerrpc.Peer,
+	cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {
 		if len(u.voters) == 0 {
 			return nil, cluster, program.Usagef("--node is empty: list all voters, or omit it to ask the cluster")

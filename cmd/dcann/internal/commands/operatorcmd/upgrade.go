@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// heardLately is how recently the leader must have heard from a member for its reported level to count. A
+// heardLately is how recently the leader must have heard from a member for its reported version to count. A
 // member that is down may come back with another release.
 const heardLately = 3 * time.Second
 
@@ -35,7 +35,7 @@ version's features. Afterwards, releases that do not support that version refuse
 data.
 
 The command lists any members that hold the version back, and changes nothing while a member is
-unreachable. JSON, metrics and some messages call the cluster version "level".`,
+unreachable. JSON and metrics call the cluster version "level".`,
 		Example: `  dcann cluster upgrade --config D/n1/node.yaml`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -45,35 +45,35 @@ unreachable. JSON, metrics and some messages call the cluster version "level".`,
 			}
 
 			op := dial(a, address, a.Timeout)
-			o, clusterVersion, limit, err := op.clusterVersion(c.Context())
+			o, next, limit, err := op.nextVersion(c.Context())
 			if err != nil {
 				return err
 			}
 
-			raised := map[string]any{"level": clusterVersion, "before": o.ClusterVersion, "limit": limit}
-			if clusterVersion == o.ClusterVersion {
+			raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
+			if next == o.ClusterVersion {
 				return a.Did(raised, "the cluster version is %d already; %s", o.ClusterVersion, limit)
 			}
-			if err := op.post(c.Context(), wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(clusterVersion), 10))); err != nil {
+			if err := op.post(c.Context(), wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(next), 10))); err != nil {
 				return err
 			}
-			return a.Did(raised, "the cluster version is %d, it was %d; %s", clusterVersion, o.ClusterVersion, limit)
+			return a.Did(raised, "the cluster version is %d, it was %d; %s", next, o.ClusterVersion, limit)
 		},
 	}
 	node.add(c)
 	return c
 }
 
-// clusterVersion repeats clusterVersionFor for a while, because a new leader has not heard from all members yet.
-func (o *admin) clusterVersion(ctx context.Context) (seen wire.Overview, clusterVersion uint32, limit string, err error) {
+// nextVersion repeats clusterVersionFor for a while, because a new leader has not heard from all members yet.
+func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint32, limit string, err error) {
 	for end := time.Now().Add(heardPatience); ; {
 		seen = wire.Overview{}
 		if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &seen); err != nil {
 			return seen, 0, "", err
 		}
-		clusterVersion, limit, err = clusterVersionFor(seen)
+		next, limit, err = clusterVersionFor(seen)
 		if err == nil || time.Now().After(end) {
-			return seen, clusterVersion, limit, err
+			return seen, next, limit, err
 		}
 		if !timeutil.Sleep(ctx, 100*time.Millisecond) {
 			return seen, 0, "", ctx.Err()
@@ -81,10 +81,10 @@ func (o *admin) clusterVersion(ctx context.Context) (seen wire.Overview, cluster
 	}
 }
 
-// clusterVersionFor returns the highest level that all members know, but never less than the present one. limit says
-// what prevents a higher level. The error's kind is Unavailable if there is no leader, or if the leader has
+// clusterVersionFor returns the highest cluster version that all members know, but never less than the present one. limit says
+// what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the leader has
 // not heard from a member lately.
-func clusterVersionFor(o wire.Overview) (clusterVersion uint32, limit string, err error) {
+func clusterVersionFor(o wire.Overview) (next uint32, limit string, err error) {
 	if o.Leader == "" || len(o.Nodes) == 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+
 			"so that they can elect one", o.Node)

@@ -11,7 +11,7 @@ import (
 )
 
 // clusterVersionFor picks the highest cluster version that all members support. It needs recent contact with each of them.
-func TestVersionFor(t *testing.T) {
+func TestClusterVersionFor(t *testing.T) {
 	t.Parallel()
 	millis := func(d time.Duration) *int64 {
 		n := d.Milliseconds()
@@ -20,34 +20,34 @@ func TestVersionFor(t *testing.T) {
 
 	leader := wire.NodeStatus{Name: "n1", Leader: true, MaxClusterVersion: 3, Version: "v3"}
 	for name, test := range map[string]struct {
-		overview       wire.Overview
-		clusterVersion uint32
-		wantText       string // part of the limit or of the error
-		fails          bool
+		overview wire.Overview
+		want     uint32
+		wantText string // part of the limit or of the error
+		fails    bool
 	}{
 		"all members upgraded": {
 			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
 				{Name: "n2", MaxClusterVersion: 3, Heard: millis(time.Second)},
 			}},
-			clusterVersion: 3,
-			wantText:       "all members know no higher one",
+			want:     3,
+			wantText: "all members know no higher one",
 		},
 		"one member on an older release": {
 			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
 				leader,
 				{Name: "n2", MaxClusterVersion: 2, Version: "v2", Heard: millis(0)},
 			}},
-			clusterVersion: 2,
-			wantText:       "cluster version 3 waits for a newer release on n2 (release v2)",
+			want:     2,
+			wantText: "cluster version 3 waits for a newer release on n2 (release v2)",
 		},
 		"never lowered": {
 			overview: wire.Overview{Leader: "n1", ClusterVersion: 3, Nodes: []wire.NodeStatus{
 				leader,
 				{Name: "n2", MaxClusterVersion: 2, Heard: millis(0)},
 			}},
-			clusterVersion: 3,
-			wantText:       "n2",
+			want:     3,
+			wantText: "n2",
 		},
 		"member never contacted": {
 			overview: wire.Overview{Leader: "n1", ClusterVersion: 1, Nodes: []wire.NodeStatus{
@@ -92,15 +92,15 @@ func TestVersionFor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			clusterVersion, limit, err := clusterVersionFor(test.overview)
+			got, limit, err := clusterVersionFor(test.overview)
 			if test.fails {
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), test.wantText) {
 					t.Fatalf("%v: expected Unavailable that says %q", err, test.wantText)
 				}
 				return
 			}
-			if err != nil || clusterVersion != test.clusterVersion || !strings.Contains(limit, test.wantText) {
-				t.Fatalf("level %d, %q, %v: expected %d, %q", clusterVersion, limit, err, test.clusterVersion, test.wantText)
+			if err != nil || got != test.want || !strings.Contains(limit, test.wantText) {
+				t.Fatalf("cluster version %d, %q, %v: expected %d, %q", got, limit, err, test.want, test.wantText)
 			}
 		})
 	}

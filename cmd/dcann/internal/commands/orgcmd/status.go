@@ -243,9 +243,9 @@ func (o *statusOptions) sign(at signing.Context, id registry.ID, head registry.O
 
 // epochOf returns the epoch of an organisation's legal identity in the registry, or 0 if it has none yet.
 func epochOf(ctx context.Context, c *client.Client, id registry.ID) (uint64, error) {
-	status, err := c.Record(ctx, id)
-	if err != nil || status.Organisation == nil {
+	shown, err := c.Record(ctx, id)
+	if err != nil || shown.Organisation == nil {
 		return 0, err
 	}
-	return status.Organisation.Epoch, nil
+	return shown.Organisation.Epoch, nil
 }

@@ -158,13 +158,13 @@ func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wa
 
 // checkDestination asks the country of a lost transfer whether it can still take the passport.
 func checkDestination(ctx context.Context, s *program.Session, source *client.Client, id registry.ID, to registry.Country) error {
-	recipient, err := OpenRecipient(ctx, s, source, to, "")
+	destination, err := OpenDestination(ctx, s, source, to, "")
 	if err != nil {
 		return err
 	}
-	defer recipient.Close()
+	defer destination.Close()
 
-	err = signing.Wallet(s).CheckDestination(ctx, source, recipient, id)
+	err = signing.Wallet(s).CheckDestination(ctx, source, destination, id)
 	if errors.Is(err, registry.Conflict) {
 		return fmt.Errorf("%w. To give the move up, type: dcann passport check --accept %s. Then make any change with your "+
 			"strongest key, so that readers who saw the transfer accept the passport again", err, id)

@@ -43,12 +43,12 @@ submit an old checkpoint to a witness that has not seen a newer one.`,
 			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
 				s.Say("replaying %s of log entries", program.ByteCount(info.Size()))
 			}
-			lie, err := audit.Check(asWritten(f), trust)
+			found, err := audit.Check(asWritten(f), trust)
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
-			proved := map[string]string{"origin": lie.Origin, "claim": string(lie.Evidence.Claim), "proved": lie.Detail}
-			return s.Show(proved, func(w io.Writer) { _ = program.PrintLine(w, "proved: %s", lie.Detail) })
+			proved := map[string]string{"origin": found.Origin, "claim": string(found.Evidence.Claim), "proved": found.Detail}
+			return s.Show(proved, func(w io.Writer) { _ = program.PrintLine(w, "proved: %s", found.Detail) })
 		},
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The epoch is 0 until a registry is restored from a backup. Then it is the number of the new incarnation.
+// The epoch is 0 until a registry is restored from a backup. Then it is that of the new timeline.
 func TestEpochOfARegistry(t *testing.T) {
-	// Only a restored incarnation begins at a position above 0. A published log has the epoch as the third part of its origin.
+	// Only a restored timeline begins at a position above 0. A published log has the epoch as the third part of its origin.
 	founded := &wire.Timeline{Epoch: 5}
 	restored := &wire.Timeline{Epoch: 7, Position: 3}
 	for name, c := range map[string]struct {

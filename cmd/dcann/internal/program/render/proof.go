@@ -86,7 +86,7 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 		return
 	}
 
-	v.AddProved("the log has %s about this subject, whose standing is %d",
+	v.AddProved("the log has %s about this subject, whose status is %d",
 		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
 	switch merkle.Type(s.Opening.Status) {
 	case merkle.TypeAccepted:

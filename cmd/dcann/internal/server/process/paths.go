@@ -24,7 +24,7 @@ const (
 	isPathOrURL = "dcann_path_or_url"
 )
 
-// Annotate annotates the flags with these names.
+// Annotate sets the annotation as on the flags with these names.
 func Annotate(flags *pflag.FlagSet, as string, names ...string) {
 	for _, name := range names {
 		if err := flags.SetAnnotation(name, as, nil); err != nil {

@@ -11,22 +11,22 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// OpenRecipient returns a client of the country to which a passport moves: at url if that is given, or else where the donor refers
-// to. It fails unless that registry takes passports.
-func OpenRecipient(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
+// OpenDestination returns a client of the country to which a passport moves: at url if that is given, or else where the source
+// refers to. It fails unless that registry takes passports.
+func OpenDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
-	recipient, err := findRecipient(ctx, s, source, to, url)
+	destination, err := findDestination(ctx, s, source, to, url)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkRecipient(ctx, recipient, to); err != nil {
-		recipient.Close()
+	if err := checkTakesPassports(ctx, destination, to); err != nil {
+		destination.Close()
 		return nil, err
 	}
-	return recipient, nil
+	return destination, nil
 }
 
-func findRecipient(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
+func findDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	// The root zone may have suspended the country before the nodes know it.
 	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
@@ -37,7 +37,7 @@ func findRecipient(ctx context.Context, s *program.Session, source *client.Clien
 			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	}
 
-	// The donor answers any identifier of that country with a referral.
+	// The source answers any identifier of that country with a referral.
 	_, err := source.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
 	if next := source.Follow(err); next != nil {
 		return next, nil
@@ -51,14 +51,14 @@ func findRecipient(ctx context.Context, s *program.Session, source *client.Clien
 	return nil, err
 }
 
-// checkRecipient makes sure that the new registry takes passports. Once the donor has closed one, there is no way back.
-func checkRecipient(ctx context.Context, recipient *client.Client, to registry.Country) error {
-	who, err := recipient.Registry(ctx)
+// checkTakesPassports makes sure that the new registry takes passports. Once the source has closed one, there is no way back.
+func checkTakesPassports(ctx context.Context, destination *client.Client, to registry.Country) error {
+	who, err := destination.Registry(ctx)
 	switch {
 	case err != nil:
 		return err
 	case who.Country != to:
-		return program.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
+		return program.Usagef("%s is the registry of country %s: expected the registry of %s", destination.Base(), who.Country, to)
 	case !who.Federated:
 		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports from other countries now: "+
 			"it is not an active member of a root zone, or has to be upgraded", to)

@@ -15,7 +15,7 @@ type SubjectState struct {
 	leaving bool // its last leaf is a transfer
 }
 
-// SubjectStateSize is the length of an encoded Note: changed 8 ‖ next 4 ‖ class 1 ‖ flags 1.
+// SubjectStateSize is the length of an encoded SubjectState: changed 8 ‖ next 4 ‖ class 1 ‖ flags 1.
 const SubjectStateSize = 14
 
 const (
@@ -23,7 +23,7 @@ const (
 	leavingFlag
 )
 
-// Append appends the encoded note to b.
+// Append appends the encoded state to b.
 func (n SubjectState) Append(b []byte) []byte {
 	var flags byte
 	if n.early {

@@ -23,7 +23,8 @@ var (
 // TransportSource is resolver.Resolver.Stats.
 type TransportSource func() map[registry.Country]resolver.CountryStats
 
-// TransportMetrics is a prometheus.Collector. Of several resolvers, it sums the hedges, and shows the worst state. It is safe for concurrent use.
+// TransportMetrics is a prometheus.Collector. Of several resolvers, it sums the hedges, and shows the worst state. It is safe
+// for concurrent use.
 type TransportMetrics struct {
 	mu      sync.Mutex
 	sources []TransportSource

@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// HighWater is the high-water mark for one subject. Its stored form is:
+// HighWater is the most that was proved of one subject. Its stored form is:
 //
-//	chain (32 bytes) ‖ standing (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
+//	chain (32 bytes) ‖ status (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
 type HighWater struct {
-	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's status (Standing)
+	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's Status
 	Epoch          uint64 // restore epoch of the log that proved it
 	Iat            uint64 // for a strand: issue time of the provider's last acceptance or withdrawal
 }
