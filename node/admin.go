@@ -33,7 +33,7 @@ import (
 //	POST /policy            applies the next policy, the registry's signed settings and keys (compact JWS); an
 //	                        accreditation key of the current policy must have signed it, and the root zone
 //	                        (the signed list of all registries) must list the new policy's keys
-//	POST /level             raises the feature level (a number); all nodes must run a release that
+//	POST /level             raises the cluster version (a number); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
 //	POST /cluster/found     founds the registry, if the nodes wait for that (Config.ManualFounding)
@@ -123,12 +123,12 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathClusterVersion, n.adminCall(func(s *session, r *http.Request) error {
 		text, err := io.ReadAll(io.LimitReader(r.Body, maxClusterVersionBody))
 		if err != nil {
-			return invalid("level: %v", err)
+			return invalid("cannot read the cluster version: %v", err)
 		}
 
 		clusterVersion, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
 		if err != nil {
-			return invalid("the parameter 'level' is invalid: %v: expected a number", err)
+			return invalid("the cluster version is invalid: %v: expected a number", err)
 		}
 
 		service.NoteCall(r, "state_level", clusterVersion)

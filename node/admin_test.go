@@ -21,9 +21,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// POST /level raises the cluster version, or level. The test's node already has the highest one, so every request must be
-// refused with its reason, and must leave the level unchanged.
-func TestAdminVersion(t *testing.T) {
+// POST /level raises the cluster version. The test's node already has the highest one, so every request must be
+// refused with its reason, and must leave the cluster version unchanged.
+func TestAdminClusterVersion(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	admin := n.adminServer().Handler
@@ -32,7 +32,10 @@ func TestAdminVersion(t *testing.T) {
 		want       registry.Kind
 		says       string
 	}{
-		{"the one in force", fmt.Sprintln(state.MaxClusterVersion), registry.Conflict, fmt.Sprintf("it is %d already", state.MaxClusterVersion)},
+		{
+			"the one in force", fmt.Sprintln(state.MaxClusterVersion),
+			registry.Conflict, fmt.Sprintf("it is %d already", state.MaxClusterVersion),
+		},
 		{
 			"one that this release does not know",
 			fmt.Sprint(state.MaxClusterVersion + 1),
@@ -41,7 +44,7 @@ func TestAdminVersion(t *testing.T) {
 		},
 		{"no number", "newest", registry.Invalid, "expected a number"},
 		{"nothing", "", registry.Invalid, "expected a number"},
-		{"larger than any level", "4294967297", registry.Invalid, "expected a number"},
+		{"larger than any cluster version", "4294967297", registry.Invalid, "expected a number"},
 		{"too long", strings.Repeat(" ", maxClusterVersionBody) + "1", registry.Invalid, "expected a number"},
 	} {
 		w := httptest.NewRecorder()
@@ -53,7 +56,7 @@ func TestAdminVersion(t *testing.T) {
 	}
 
 	if got := n.current.Load().store.ClusterVersion(); got != state.MaxClusterVersion {
-		t.Errorf("the level is %d, want %d", got, state.MaxClusterVersion)
+		t.Errorf("the cluster version is %d, want %d", got, state.MaxClusterVersion)
 	}
 }
 

@@ -54,7 +54,7 @@ func (c Config) validateLog() error {
 	return nil
 }
 
-// openLogSigner loads the checkpoint key and returns the notary that signs with it. Under Config.Dev it creates a
+// openLogSigner loads the checkpoint key and returns a signer for it. Under Config.Dev it creates a
 // missing key. The error's kind is Invalid.
 func openLogSigner(c Config) (*logsigner.Signer, error) {
 	n := &logsigner.Signer{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}

@@ -22,7 +22,7 @@ type foundingMarkers []string
 
 // foundingMarkers returns the possible paths of the marker: one beside the node's key, and one in Parts.MarkDir. It
 // returns none if the node has no file with the first policy (the registry's signed settings), or if it has neither a key
-// for signing the log (n.notary) nor a TLS key for the cluster.
+// for signing the log (n.logSigner) nor a TLS key for the cluster.
 //
 // The file name contains a hash that identifies the registry, so that a marker does not block the founding of a different
 // registry. The hash covers the log's name and public key or, if the node signs no log, the policy file.

@@ -244,7 +244,7 @@ var scrubMetrics = []metric{
 	gauge("dcann_scrub_largest_compaction_bytes", "Bytes that the largest of these compactions read.", func(v scrape) float64 { return float64(v.session.store.ScrubStatus().LargestCompaction) }),
 }
 
-// In diskMetrics, the level is the feature level of the stored format, and the journal is the list of all changes. The log
+// In diskMetrics, the journal is the list of all changes. The log
 // is the transparency log over that journal, not the Raft log. A seal is the journal entry up to which it is signed.
 var diskMetrics = []metric{
 	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func(v scrape) float64 { return float64(v.Free) }),
@@ -252,7 +252,9 @@ var diskMetrics = []metric{
 	gauge(lastbackup.Metric, lastbackup.Help, func(v scrape) float64 { return v.node.lastBackup.Seconds() }),
 	gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, func(v scrape) float64 { return v.node.lastChanges.Seconds() }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(v scrape) float64 { return float64(v.session.store.Metrics().DiskBytes) }),
-	gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", func(v scrape) float64 { return float64(v.session.store.ClusterVersion()) }),
+	gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", func(v scrape) float64 {
+		return float64(v.session.store.ClusterVersion())
+	}),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(v scrape) float64 { return float64(v.session.store.NextPosition()) }),
 	gauge("dcann_log_entries", "Entries of the journal that are in the log.", func(v scrape) float64 { return float64(v.session.store.LogSize()) }),
 	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", func(v scrape) float64 {

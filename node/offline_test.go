@@ -25,7 +25,7 @@ func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
 		t.Fatalf("got %v, want the error of the check", err)
 	}
 	if seen.Index < status.LogLast || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Timelines) != 1 {
-		t.Errorf("the check got %+v, want at least index %d, term %d, the country and one incarnation",
+		t.Errorf("the check got %+v, want at least index %d, term %d, the country and one timeline",
 			seen, status.LogLast, status.Term)
 	}
 

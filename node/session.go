@@ -165,7 +165,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	}
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
-		log.Info("waiting to begin", "for", what)
+		log.Info("waiting to start", "for", what)
 	}
 
 	if n.config.Dev {

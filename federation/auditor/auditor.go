@@ -20,7 +20,7 @@
 // New leaves are written first, then audited, and then the state. So after a crash the state can only be behind, and a start
 // replays the leaves that it lacks. A state that is ahead or damaged is rebuilt.
 //
-// Start reading at Auditor.Audit. replica.go validates new leaves, and download.go fetches them. load.go starts or rebuilds
+// Start reading at Auditor.Audit. mirror.go validates new leaves, and download.go fetches them. load.go starts or rebuilds
 // the state, suspicion.go confirms a broken rule, and rewind.go follows a restore. tail.go repairs the newest leaves, and
 // recheck.go the others.
 package auditor
@@ -73,7 +73,7 @@ type Auditor struct {
 	preferred int                // index of the node to ask first, modulo the number of nodes
 }
 
-// status is what an Auditor and its replicas tell each other. It needs no lock.
+// status is what an Auditor and its mirrors tell each other. It needs no lock.
 type status struct {
 	progress atomic.Pointer[Progress]
 	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
@@ -128,7 +128,9 @@ func New(c Config) *Auditor {
 		c.Budget = new(auditstore.Budget)
 	}
 
-	a := &Auditor{config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), mirrors: map[string]*mirror{}}
+	a := &Auditor{
+		config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), mirrors: map[string]*mirror{},
+	}
 	a.SetRegistry(c.Trust, c.Nodes)
 	a.status.progress.Store(new(Progress))
 	return a
@@ -223,25 +225,25 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 
 	return a.exclusively(ctx, func(long context.Context) error {
 		a.closeEndedLogs()
-		l, err := a.mirror(c.Origin)
+		m, err := a.mirror(c.Origin)
 		if err != nil {
 			return err
 		}
 
-		return a.withState(long, l, func() error {
-			if err := l.checkTail(); err != nil {
+		return a.withState(long, m, func() error {
+			if err := m.checkTail(); err != nil {
 				return err
 			}
-			if err := a.catchUp(ctx, long, l, c); err != nil {
+			if err := a.catchUp(ctx, long, m, c); err != nil {
 				return err
 			}
-			if err := l.state.LimitTail(); err != nil {
+			if err := m.state.LimitTail(); err != nil {
 				return err
 			}
 
 			cosigned := c
 			cosigned.Note = signed
-			return a.checkSeal(l, cosigned, receivedAt)
+			return a.checkSeal(m, cosigned, receivedAt)
 		})
 	})
 }
@@ -251,8 +253,8 @@ func errEnded(origin string) error {
 }
 
 // checkSeal checks that c ends in a seal whose time is close to receivedAt, when the auditor received c.
-func (a *Auditor) checkSeal(l *mirror, c proof.Checkpoint, receivedAt time.Time) error {
-	sealed, err := l.finalSeal(c)
+func (a *Auditor) checkSeal(m *mirror, c proof.Checkpoint, receivedAt time.Time) error {
+	sealed, err := m.finalSeal(c)
 	if err != nil {
 		return err
 	}

@@ -161,7 +161,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 			// Neither an honest log nor a restart clears the finding.
 			f.expectAudit(honest, registry.Unverifiable, want)
 			f.restart()
-			f.expectAudit(honest, registry.Unverifiable, "found to lie")
+			f.expectAudit(honest, registry.Unverifiable, "found to misbehave")
 		})
 	}
 }

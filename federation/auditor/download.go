@@ -21,7 +21,7 @@ const (
 	fewFetchers  = 8
 )
 
-// download gets the leaves of one checkpoint from one node. It does not check them: replica.extend does.
+// download gets the leaves of one checkpoint from one node. It does not check them: mirror.extend does.
 type download struct {
 	node   *client.Client
 	target proof.Checkpoint

@@ -8,23 +8,23 @@ import (
 
 // checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. An auditor also runs
 // a witness in the same directory, and that witness may have written the file.
-func (l *mirror) checkEvidence() error {
+func (m *mirror) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
-		if path, kept := l.dir.Evidence(claim); kept && l.failed == nil {
-			l.failed = &Finding{Detail: "the log " + l.target.Origin + " was found to lie", Evidence: path, Final: true}
+		if path, kept := m.dir.Evidence(claim); kept && m.failed == nil {
+			m.failed = &Finding{Detail: "the log " + m.target.Origin + " was found to misbehave", Evidence: path, Final: true}
 		}
 	}
-	return l.failed
+	return m.failed
 }
 
 // keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
-func (l *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
+func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	e := misbehaviour.Evidence
 	leafCount := int64(0)
 	if e.Claim == audit.Rule { // to confirm a broken rule, a third party must replay the leaves
 		leafCount = e.Prefix.Size
 	}
-	path, err := l.dir.Keep(e, section(l.file, 0, leafCount))
+	path, err := m.dir.Keep(e, section(m.file, 0, leafCount))
 
 	// A wrong clock can be corrected, so only the other findings end the audit of this log for good.
 	f := &Finding{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}
@@ -33,10 +33,10 @@ func (l *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 		f.Evidence = ""
 	}
 	if err == nil && e.Claim == audit.Rule {
-		_ = l.fs.Remove(l.dir.File(suspicionFile)) // beside its evidence, it is ignored
+		_ = m.fs.Remove(m.dir.File(suspicionFile)) // beside its evidence, it is ignored
 	}
 	if f.Final {
-		l.failed = f
+		m.failed = f
 	}
 	return f
 }

@@ -1,6 +1,6 @@
 package auditor
 
-// This file runs an Auditor's jobs one at a time, and manages its open replicas.
+// This file runs an Auditor's jobs one at a time, and manages its open mirrors.
 
 import (
 	"context"
@@ -52,16 +52,16 @@ func errBusy(p Progress) error {
 		p.Audited, p.Size)
 }
 
-// withState loads the state of l, and runs work. If work suspects a broken rule or meets a damaged state, the state is rebuilt,
-// and work runs again. It also does after a repair of the newest leaves. withState stores the evidence of a lie, and returns it
-// as a Finding.
-func (a *Auditor) withState(long context.Context, l *mirror, work func() error) error {
+// withState loads the state of m, and runs work. If work suspects a broken rule or meets a damaged state, the state is rebuilt,
+// and work runs again. It also does after a repair of the newest leaves. withState stores the evidence of misbehaviour, and
+// returns it as a Finding.
+func (a *Auditor) withState(long context.Context, m *mirror, work func() error) error {
 	rebuilt := false
 	repaired := false
 	for {
-		err := l.load(long)
+		err := m.load(long)
 		if errors.Is(err, registry.Invalid) {
-			_ = a.closeMirror(l.target.Origin) // the next audit reads the files again, which the operator may have fixed
+			_ = a.closeMirror(m.target.Origin) // the next audit reads the files again, which the operator may have fixed
 			return err
 		}
 		if err == nil {
@@ -70,15 +70,15 @@ func (a *Auditor) withState(long context.Context, l *mirror, work func() error) 
 
 		if errors.Is(err, errBadTail) && !repaired {
 			repaired = true
-			err = a.fromAnyNode(long, func(s source) error { return s.repairTail(long, l) })
+			err = a.fromAnyNode(long, func(s source) error { return s.repairTail(long, m) })
 			if err == nil {
 				continue
 			}
 		}
 
 		if misbehaviour, ok := errors.AsType[*audit.MisbehaviourError](err); ok {
-			l.setActivity(0)
-			return l.keepEvidence(misbehaviour)
+			m.setActivity(0)
+			return m.keepEvidence(misbehaviour)
 		}
 		if errors.Is(err, errSuspected) {
 			continue
@@ -86,7 +86,7 @@ func (a *Auditor) withState(long context.Context, l *mirror, work func() error) 
 		if !errors.Is(err, auditstore.ErrDamaged) || rebuilt {
 			return err
 		}
-		l.markDamaged(err)
+		m.markDamaged(err)
 		rebuilt = true
 	}
 }
@@ -94,41 +94,41 @@ func (a *Auditor) withState(long context.Context, l *mirror, work func() error) 
 // mirror returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
 // misbehaved.
 func (a *Auditor) mirror(origin string) (*mirror, error) {
-	l := a.mirrors[origin]
-	if l == nil {
+	m := a.mirrors[origin]
+	if m == nil {
 		var err error
-		if l, err = a.openMirror(origin); err != nil {
+		if m, err = a.openMirror(origin); err != nil {
 			return nil, err
 		}
-		a.mirrors[origin] = l
+		a.mirrors[origin] = m
 	}
-	return l, l.checkEvidence()
+	return m, m.checkEvidence()
 }
 
 // closeMirror releases the memory and the files of a log, if it is open.
 func (a *Auditor) closeMirror(origin string) error {
-	l := a.mirrors[origin]
-	if l == nil {
+	m := a.mirrors[origin]
+	if m == nil {
 		return nil
 	}
 	delete(a.mirrors, origin)
 
-	stateErr := l.state.Close()
-	fileErr := l.file.Close()
+	stateErr := m.state.Close()
+	fileErr := m.file.Close()
 	return errors.Join(stateErr, fileErr)
 }
 
 // closeEndedLogs closes the logs that Audit refuses because a newer one is published.
 func (a *Auditor) closeEndedLogs() {
-	for origin, l := range a.mirrors {
-		if l.hasEnded() {
+	for origin, m := range a.mirrors {
+		if m.hasEnded() {
 			_ = a.closeMirror(origin) // its state is only a cache
 		}
 	}
 }
 
 // hasEnded reports whether the registry has published a newer log, and nothing about this one is left to confirm.
-func (l *mirror) hasEnded() bool {
-	_, epoch := proof.SplitOrigin(l.target.Origin)
-	return epoch < l.status.epoch.Load() && l.suspicion == nil
+func (m *mirror) hasEnded() bool {
+	_, epoch := proof.SplitOrigin(m.target.Origin)
+	return epoch < m.status.epoch.Load() && m.suspicion == nil
 }

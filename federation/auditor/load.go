@@ -1,6 +1,6 @@
 package auditor
 
-// This file opens a replica, and brings its state up to the audited leaves. That replays a short tail after a start, and all
+// This file opens a mirror, and brings its state up to the audited leaves. That replays a short tail after a start, and all
 // leaves if the state is missing or damaged. The state records how far it is, so a restart continues the work.
 
 import (
@@ -29,8 +29,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &mirror{fs: a.fs, dir: dir, logger: a.config.Log, status: &a.status, target: proof.Checkpoint{Origin: origin}}
-	if err := l.checkEvidence(); err != nil {
+	m := &mirror{fs: a.fs, dir: dir, logger: a.config.Log, status: &a.status, target: proof.Checkpoint{Origin: origin}}
+	if err := m.checkEvidence(); err != nil {
 		return nil, err
 	}
 	if err := vfsutil.RemoveTemporary(string(dir)); err != nil {
@@ -38,42 +38,42 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	}
 
 	trust := a.registry.Load().trust
-	if err := l.readAudited(trust); err != nil {
+	if err := m.readAudited(trust); err != nil {
 		return nil, err
 	}
-	if err := l.readSuspicion(trust); err != nil {
+	if err := m.readSuspicion(trust); err != nil {
 		return nil, err
 	}
 
 	// Without a former log, all leaves are fetched. Loss reports any other error.
-	l.former, err = formerLog(a.config.Data, origin)
+	m.former, err = formerLog(a.config.Data, origin)
 	_, epoch := proof.SplitOrigin(origin)
-	needsRewind := epoch > 1 && l.audited.Size == 0
-	if needsRewind && l.former.size == 0 && isOfSystem(err) {
+	needsRewind := epoch > 1 && m.audited.Size == 0
+	if needsRewind && m.former.size == 0 && isOfSystem(err) {
 		return nil, errFormerFile(err)
 	}
 
-	l.file, err = a.fs.OpenReadWrite(dir.File(leavesFile), vfs.WriteCategoryUnspecified)
+	m.file, err = a.fs.OpenReadWrite(dir.File(leavesFile), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, err
 	}
-	l.state = auditstore.New(a.fs, dir.File(stateDir), a.config.Budget)
-	return l, nil
+	m.state = auditstore.New(a.fs, dir.File(stateDir), a.config.Budget)
+	return m, nil
 }
 
 // openStored reads a stored checkpoint of the log. It verifies the signature again if the trust file still has its key. A rotation
 // takes a key out of the trust file, and a restore takes out the whole log, even while a suspicion about it is open.
-func (l *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
+func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
 	if !lacksKeyOf(trust, signed) {
 		return trust.Open(signed)
 	}
 
 	c, err := proof.ParseCheckpoint(signed)
-	if err == nil && c.Origin != l.target.Origin {
+	if err == nil && c.Origin != m.target.Origin {
 		return c, fmt.Errorf("the stored checkpoint is of the log %.80q", c.Origin)
 	}
 	_, c.Epoch = proof.SplitOrigin(c.Origin)
-	l.unverified = true
+	m.unverified = true
 	return c, err
 }
 
@@ -93,9 +93,9 @@ func lacksKeyOf(trust *proof.Trust, signed string) bool {
 }
 
 // readAudited sets audited and target from auditedFile, if there is one.
-func (l *mirror) readAudited(trust *proof.Trust) error {
-	l.audited.Root = merkle.Log{}.Root()
-	text, err := os.ReadFile(l.dir.File(auditedFile))
+func (m *mirror) readAudited(trust *proof.Trust) error {
+	m.audited.Root = merkle.Log{}.Root()
+	text, err := os.ReadFile(m.dir.File(auditedFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -105,86 +105,87 @@ func (l *mirror) readAudited(trust *proof.Trust) error {
 
 	audited, signed, err := parseAudited(string(text))
 	if err != nil {
-		return l.errOwnFiles(err)
+		return m.errOwnFiles(err)
 	}
-	target, err := l.openStored(trust, signed)
+	target, err := m.openStored(trust, signed)
 	if err != nil {
-		return l.errOwnFiles(err)
+		return m.errOwnFiles(err)
 	}
 
 	fits := 0 < audited.Size && audited.Size < target.Size || audited.Size == target.Size && audited.Root == target.Root
 	if !fits {
-		return l.errOwnFiles(errors.New("the audited entries are not those of the signed checkpoint"))
+		return m.errOwnFiles(errors.New("the audited entries are not those of the signed checkpoint"))
 	}
-	l.audited = audited
-	l.target = target
+	m.audited = audited
+	m.target = target
 	return nil
 }
 
 // errOwnFiles returns the error for damage that a rebuild cannot fix. Its kind is Invalid.
-func (l *mirror) errOwnFiles(why error) error {
-	remedy := "delete " + l.dir.File(auditedFile)
-	if _, err := os.Stat(l.dir.File(suspicionFile)); err == nil {
-		remedy += ", and move " + l.dir.File(suspicionFile) + " away"
+func (m *mirror) errOwnFiles(why error) error {
+	remedy := "delete " + m.dir.File(auditedFile)
+	if _, err := os.Stat(m.dir.File(suspicionFile)); err == nil {
+		remedy += ", and move " + m.dir.File(suspicionFile) + " away"
 	}
 	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or from a newer release: "+
 		"%v: if a newer release wrote them, run that release. Otherwise, to audit from the first log entry again, %s", why, remedy)
 }
 
 // markDamaged makes the next load rebuild the state.
-func (l *mirror) markDamaged(why error) {
-	l.logger.Warn("rebuilding the auditor's state from its log entries", "origin", l.target.Origin, "cause", why)
-	l.stale = true
-	l.loaded = false
+func (m *mirror) markDamaged(why error) {
+	m.logger.Warn("rebuilding the auditor's state from its log entries", "origin", m.target.Origin, "cause", why)
+	m.stale = true
+	m.loaded = false
 }
 
-// load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an *audit.MisbehaviourError.
-func (l *mirror) load(ctx context.Context) error {
-	if l.loaded {
+// load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an
+// *audit.MisbehaviourError.
+func (m *mirror) load(ctx context.Context) error {
+	if m.loaded {
 		return nil
 	}
-	l.setActivity(Replaying)
-	if l.suspicion != nil {
-		l.setActivity(Confirming)
-		if err := l.saveSuspicion(); err != nil {
+	m.setActivity(Replaying)
+	if m.suspicion != nil {
+		m.setActivity(Confirming)
+		if err := m.saveSuspicion(); err != nil {
 			return err
 		}
 	}
 
-	err := l.loadState(ctx)
-	if err == nil && l.suspicion != nil {
-		err = l.confirm(ctx)
+	err := m.loadState(ctx)
+	if err == nil && m.suspicion != nil {
+		err = m.confirm(ctx)
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = l.state.Discard() // it may have been built from those leaves; if this fails, the next load finds it damaged
-		l.setActivity(0)
-		return l.errOwnFiles(cause.Errorf("the auditor's file %s %s or was replaced: %v", l.dir.File(leavesFile), cause.PhraseDamaged, err))
+		_ = m.state.Discard() // it may have been built from those leaves; if this fails, the next load finds it damaged
+		m.setActivity(0)
+		return m.errOwnFiles(cause.Errorf("the auditor's file %s %s or was replaced: %v", m.dir.File(leavesFile), cause.PhraseDamaged, err))
 	}
 	if err != nil {
 		return err
 	}
 
-	l.loaded = true
-	l.setActivity(0)
+	m.loaded = true
+	m.setActivity(0)
 	return nil
 }
 
 // loadState opens the state, and replays the audited leaves that it lacks.
-func (l *mirror) loadState(ctx context.Context) error {
-	if err := l.openState(); err != nil {
+func (m *mirror) loadState(ctx context.Context) error {
+	if err := m.openState(); err != nil {
 		return err
 	}
-	if err := l.checkTail(); err != nil {
-		l.setActivity(0)
+	if err := m.checkTail(); err != nil {
+		m.setActivity(0)
 		return err
 	}
-	if err := l.state.LoadMap(ctx); err != nil {
+	if err := m.state.LoadMap(ctx); err != nil {
 		return err
 	}
 
-	from := l.state.Head().Size
-	err := l.replayTail(ctx)
+	from := m.state.Head().Size
+	err := m.replayTail(ctx)
 	if errors.Is(err, errBadLeaves) && from > 0 {
 		// Only a replay from the first leaf shows whether the leaves are wrong, or the state.
 		return fmt.Errorf("%w: it does not match the file of log entries", auditstore.ErrDamaged)
@@ -193,68 +194,68 @@ func (l *mirror) loadState(ctx context.Context) error {
 }
 
 // openState opens the state, and empties it if it must not be used.
-func (l *mirror) openState() error {
-	if !l.stale {
-		if err := l.state.Open(); err != nil {
+func (m *mirror) openState() error {
+	if !m.stale {
+		if err := m.state.Open(); err != nil {
 			return err
 		}
-		head := l.state.Head()
-		ahead := head.Size > l.audited.Size
-		underSuspicion := l.suspicion != nil && head.Size > 0 && head.Purpose != l.suspicion.id()
+		head := m.state.Head()
+		ahead := head.Size > m.audited.Size
+		underSuspicion := m.suspicion != nil && head.Size > 0 && head.Purpose != m.suspicion.id()
 		if !ahead && !underSuspicion {
 			return nil
 		}
 	}
 
-	if err := l.state.Discard(); err != nil {
+	if err := m.state.Discard(); err != nil {
 		return err
 	}
-	l.stale = false
-	return l.state.Open()
+	m.stale = false
+	return m.state.Open()
 }
 
 // replayTail replays the leaves from the state's head to the last audited one, and hashes them against the audited root.
-func (l *mirror) replayTail(ctx context.Context) (err error) {
-	head := l.state.Head()
-	l.rules = audit.NewChecker(l.target.Origin, head.Position)
-	if l.log, err = l.openLog(head.Size); err != nil {
+func (m *mirror) replayTail(ctx context.Context) (err error) {
+	head := m.state.Head()
+	m.rules = audit.NewChecker(m.target.Origin, head.Position)
+	if m.log, err = m.openLog(head.Size); err != nil {
 		return err
 	}
-	if head.Size > 0 && l.log.Root() != head.LogRoot {
+	if head.Size > 0 && m.log.Root() != head.LogRoot {
 		return errBadLeaves
 	}
 
-	err = readLeaves(l.file, head.Size, l.audited.Size, func(leaves []merkle.Leaf) error {
-		if l.hasEnded() { // anybody can send an old checkpoint, and this work would hold up the new log
-			return errEnded(l.target.Origin)
+	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
+		if m.hasEnded() { // anybody can send an old checkpoint, and this work would hold up the new log
+			return errEnded(m.target.Origin)
 		}
-		s, err := l.replay(leaves, false)
+		s, err := m.replay(leaves, false)
 		if _, broken := errors.AsType[violation](err); broken || errors.Is(err, audit.ErrUnknownType) {
 			return fmt.Errorf("%w: %v", errBadLeaves, err) // these leaves have passed before
 		}
 		if err != nil {
 			return err
 		}
-		if err := l.commit(s); err != nil {
+		if err := m.commit(s); err != nil {
 			return err
 		}
 		return ctx.Err()
 	})
-	if err == nil && l.log.Root() != l.audited.Root {
+	if err == nil && m.log.Root() != m.audited.Root {
 		return errBadLeaves
 	}
 	return err
 }
 
 // openLog returns the right edge of the Merkle tree of the first leaves. The state must cover them. The caller checks the root.
-func (l *mirror) openLog(size int64) (merkle.Log, error) {
+func (m *mirror) openLog(size int64) (merkle.Log, error) {
 	fullTiles := size / tileWidth
-	log, err := merkle.OpenLog(fullTiles*tileWidth, l.state)
+	log, err := merkle.OpenLog(fullTiles*tileWidth, m.state)
 	if err != nil {
 		return log, err
 	}
 
-	rest, err := readTile(l.file, fullTiles, int(size%tileWidth))
+	rest, err := readTile(m.file, fullTiles, int(size%tileWidth))
 	log, _ = log.Append(rest...)
 	return log, err
 }

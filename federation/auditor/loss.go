@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Loss says what a restored registry's log lacks of the log before it. A loss is no evidence of a lie. The registry may also
-// have lost later entries, which the auditor never saw.
+// Loss says what a restored registry's log lacks of the log before it. A loss is no evidence of misbehaviour. The registry may
+// also have lost later entries, which the auditor never saw.
 type Loss struct {
 	Former string    // origin of the earlier log; empty if the auditor has none, and the loss is unknown
 	Until  wire.Time // of the last audited leaf of that log

@@ -18,14 +18,14 @@ const tileWidth = 256
 
 // Tile implements merkle.Tiles from the local copy. So the auditor can prove a fork even if the registry has dropped the
 // branch that was audited.
-func (l *mirror) Tile(t merkle.Tile) (hashes []byte, err error) {
+func (m *mirror) Tile(t merkle.Tile) (hashes []byte, err error) {
 	if t.Level > 0 {
-		return l.state.Tile(t)
+		return m.state.Tile(t)
 	}
 
-	leaves, err := readTile(l.file, t.Index, t.Width)
+	leaves, err := readTile(m.file, t.Index, t.Width)
 	if errors.Is(err, errBadLeaves) {
-		return nil, l.errDamagedLeaves(t.Index*tileWidth + int64(t.Width))
+		return nil, m.errDamagedLeaves(t.Index*tileWidth + int64(t.Width))
 	}
 	for _, leaf := range leaves {
 		h := leaf.Hash()
@@ -35,37 +35,37 @@ func (l *mirror) Tile(t merkle.Tile) (hashes []byte, err error) {
 }
 
 // compareLocally checks that the local copy, which must have reached its target, begins with the checkpoint c.
-func (l *mirror) compareLocally(c proof.Checkpoint) error {
-	err := audit.Compare(c, l.target, func(proof.Checkpoint) merkle.Tiles { return l })
-	if _, lied := errors.AsType[*audit.MisbehaviourError](err); !lied && errors.Is(err, registry.Unverifiable) {
-		return l.errDamagedLeaves(c.Size)
+func (m *mirror) compareLocally(c proof.Checkpoint) error {
+	err := audit.Compare(c, m.target, func(proof.Checkpoint) merkle.Tiles { return m })
+	if _, misbehaved := errors.AsType[*audit.MisbehaviourError](err); !misbehaved && errors.Is(err, registry.Unverifiable) {
+		return m.errDamagedLeaves(c.Size)
 	}
 	return err
 }
 
 // errDamagedLeaves is the error for a proof that the stored leaves no longer give. It does not end the audit, since the state
 // is intact, and RecheckLeaves repairs the leaves.
-func (l *mirror) errDamagedLeaves(near int64) error {
-	return cause.Errorf("the auditor's file %s %s near log entry %d: check the disk", l.dir.File(leavesFile), cause.PhraseDamaged, near)
+func (m *mirror) errDamagedLeaves(near int64) error {
+	return cause.Errorf("the auditor's file %s %s near log entry %d: check the disk", m.dir.File(leavesFile), cause.PhraseDamaged, near)
 }
 
 // finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends
 // each checkpoint. It records the time, the root hash of the registry's data, and the epoch, which rises whenever the
 // registry is restored from a backup.
-func (l *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
-	log, err := merkle.OpenLog(c.Size, l)
+func (m *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
+	log, err := merkle.OpenLog(c.Size, m)
 	if err != nil {
 		return s, err
 	}
 	if log.Root() != c.Root {
-		return s, l.errDamagedLeaves(c.Size)
+		return s, m.errDamagedLeaves(c.Size)
 	}
-	hashes, err := log.ProveLeaf(c.Size-1, l)
+	hashes, err := log.ProveLeaf(c.Size-1, m)
 	if err != nil {
 		return s, err
 	}
 
-	err = readLeaves(l.file, c.Size-1, c.Size, func(last []merkle.Leaf) error {
+	err = readLeaves(m.file, c.Size-1, c.Size, func(last []merkle.Leaf) error {
 		root, epoch, isSeal := last[0].Seal()
 		otherEpoch := c.Epoch != 0 && epoch != c.Epoch
 		if !isSeal || otherEpoch {

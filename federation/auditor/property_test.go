@@ -31,8 +31,8 @@ import (
 var seeds = flag.Int("seeds", 6, "how many histories TestStoredAuditorAgreesWithReplay tries")
 
 // The auditor on disk and audit.Replay in memory get the same logs. The auditor also meets crashes, restores, a full disk and
-// altered rows. It must approve each honest checkpoint, whose seals have the roots of a WholeMap. Each history ends in a lie,
-// which both must report in the same words.
+// altered rows. It must approve each honest checkpoint, whose seals have the roots of a WholeMap. Each history ends in
+// misbehaviour, which both must report in the same words.
 func TestStoredAuditorAgreesWithReplay(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
@@ -51,7 +51,7 @@ func TestStoredAuditorAgreesWithReplay(t *testing.T) {
 			}
 
 			h.grow()
-			h.lie(seed)
+			h.misbehave(seed)
 			faults = []func(){h.crash, h.fillDisk, h.alterRow, h.reopen}
 			faults[h.random.IntN(len(faults))]()
 			h.expectFinding()
@@ -105,8 +105,8 @@ func (h *history) expectApproval() {
 	}
 }
 
-// lie breaks one rule. Most of these lies show only with what the auditor has stored about an old subject.
-func (h *history) lie(kind int) {
+// misbehave breaks one rule. Most of these violations show only with what the auditor has stored about an old subject.
+func (h *history) misbehave(kind int) {
 	var old merkle.Leaf // the last leaf of some passport
 	first := slices.IndexFunc(h.leaves, func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypeCreate })
 	for _, leaf := range h.leaves {

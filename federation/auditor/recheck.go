@@ -27,18 +27,18 @@ var errOtherLeaves = errors.New("they differ from the audited ones")
 // those of the registry. Call it about once a second, after a successful audit. A pass continues after a restart.
 func (a *Auditor) RecheckLeaves(ctx context.Context) error {
 	return a.exclusively(ctx, func(long context.Context) error {
-		l := a.mirrors[a.Progress().Origin]
-		if l == nil || !l.loaded {
+		m := a.mirrors[a.Progress().Origin]
+		if m == nil || !m.loaded {
 			return nil
 		}
-		return a.withState(long, l, func() error {
-			return a.fromAnyNode(ctx, func(s source) error { return s.recheck(ctx, l, a.config.Now()) })
+		return a.withState(long, m, func() error {
+			return a.fromAnyNode(ctx, func(s source) error { return s.recheck(ctx, m, a.config.Now()) })
 		})
 	})
 }
 
-func (s source) recheck(ctx context.Context, l *mirror, now time.Time) error {
-	pass, err := l.state.Recheck()
+func (s source) recheck(ctx context.Context, m *mirror, now time.Time) error {
+	pass, err := m.state.Recheck()
 	if err != nil {
 		return err
 	}
@@ -46,10 +46,10 @@ func (s source) recheck(ctx context.Context, l *mirror, now time.Time) error {
 		return nil
 	}
 
-	fullTiles := l.audited.Size / tileWidth // each start and each audit check the rest
+	fullTiles := m.audited.Size / tileWidth // each start and each audit check the rest
 	end := min(pass.NextTile+recheckTiles, fullTiles)
 	for index := pass.NextTile; index < end; index++ {
-		if err := s.recheckTile(ctx, l, index); err != nil {
+		if err := s.recheckTile(ctx, m, index); err != nil {
 			return err
 		}
 	}
@@ -58,52 +58,52 @@ func (s source) recheck(ctx context.Context, l *mirror, now time.Time) error {
 	if end == fullTiles {
 		pass = auditstore.Recheck{Finished: now.Unix()}
 	}
-	l.rechecked = end * tileWidth
-	l.publishProgress()
+	m.rechecked = end * tileWidth
+	m.publishProgress()
 
-	if err := l.state.SetRecheck(pass); err != nil {
+	if err := m.state.SetRecheck(pass); err != nil {
 		return err
 	}
 	if end > 0 && end%flushEveryTiles == 0 {
-		return l.state.Flush()
+		return m.state.Flush()
 	}
 	return nil
 }
 
 // recheckTile compares one full tile of leaves with its hash in the state, and repairs it if they differ.
-func (s source) recheckTile(ctx context.Context, l *mirror, index int64) error {
-	want, err := l.tileHash(index)
+func (s source) recheckTile(ctx context.Context, m *mirror, index int64) error {
+	want, err := m.tileHash(index)
 	if err != nil {
 		return err
 	}
-	leaves, err := readTile(l.file, index, tileWidth)
+	leaves, err := readTile(m.file, index, tileWidth)
 	if err == nil && hashOfTile(leaves) == want {
 		return nil
 	}
 
-	leaves, err = s.fetchTile(ctx, l, index, want)
+	leaves, err = s.fetchTile(ctx, m, index, want)
 	if err != nil {
 		return err
 	}
-	return l.replaceLeaves(index*tileWidth, leaves)
+	return m.replaceLeaves(index*tileWidth, leaves)
 }
 
 // replaceLeaves durably overwrites damaged leaves from an index on.
-func (l *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
-	writeErr := writeLeaves(l.file, first, leaves)
-	syncErr := l.file.Sync()
+func (m *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
+	writeErr := writeLeaves(m.file, first, leaves)
+	syncErr := m.file.Sync()
 	if err := errors.Join(writeErr, syncErr); err != nil {
 		return err
 	}
 
-	l.logger.Warn("replaced damaged log entries by the registry's: check the disk",
-		"file", l.dir.File(leavesFile), "first", first, "count", len(leaves))
+	m.logger.Warn("replaced damaged log entries by the registry's: check the disk",
+		"file", m.dir.File(leavesFile), "first", first, "count", len(leaves))
 	return nil
 }
 
 // tileHash returns the state's hash of a full tile of leaves.
-func (l *mirror) tileHash(index int64) (merkle.Hash, error) {
-	upper, err := l.state.Tile(merkle.Tile{Level: 1, Index: index / tileWidth, Width: int(index%tileWidth) + 1})
+func (m *mirror) tileHash(index int64) (merkle.Hash, error) {
+	upper, err := m.state.Tile(merkle.Tile{Level: 1, Index: index / tileWidth, Width: int(index%tileWidth) + 1})
 	if err != nil {
 		return merkle.Hash{}, err
 	}
@@ -111,8 +111,8 @@ func (l *mirror) tileHash(index int64) (merkle.Hash, error) {
 }
 
 // fetchTile fetches a full tile of leaves that must have the hash want.
-func (s source) fetchTile(ctx context.Context, l *mirror, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
-	leaves, err := s.node.Leaves(ctx, l.target, index)
+func (s source) fetchTile(ctx context.Context, m *mirror, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
+	leaves, err := s.node.Leaves(ctx, m.target, index)
 	if err == nil && hashOfTile(leaves) != want {
 		err = errOtherLeaves
 	}

@@ -28,28 +28,28 @@ var errFormerUnreadable = errors.New("cannot read the former log")
 
 const formerTimeout = 10 * time.Minute
 
-// rewindFormer gives l, which has no audited leaves yet, the prefix that it shares with the former log.
-func (a *Auditor) rewindFormer(ctx context.Context, s source, l *mirror) error {
-	if l.former.size < tileWidth || l.rewindFailed {
+// rewindFormer gives m, which has no audited leaves yet, the prefix that it shares with the former log.
+func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
+	if m.former.size < tileWidth || m.rewindFailed {
 		return nil
 	}
-	l.setActivity(Replaying)
-	l.loaded = false
+	m.setActivity(Replaying)
+	m.loaded = false
 
-	_ = a.closeMirror(l.former.origin) // releases its memory; after an error, opening it again fails
-	err := a.copyFormerState(l)
+	_ = a.closeMirror(m.former.origin) // releases its memory; after an error, opening it again fails
+	err := a.copyFormerState(m)
 	if err == nil {
-		err = s.rewind(ctx, l)
-		l.rewindFailed = isUnusable(err) // unlike the copy, it is too costly to try again
+		err = s.rewind(ctx, m)
+		m.rewindFailed = isUnusable(err) // unlike the copy, it is too costly to try again
 	}
 
 	if isUnusable(err) {
-		l.logger.Info("auditing a restored log from its first entry", "origin", l.target.Origin, "cause", err)
-		l.stale = true
+		m.logger.Info("auditing a restored log from its first entry", "origin", m.target.Origin, "cause", err)
+		m.stale = true
 		err = nil
 	}
-	err = l.adviseOnFormer(err, a.config.Now())
-	loadErr := l.load(ctx)
+	err = m.adviseOnFormer(err, a.config.Now())
+	loadErr := m.load(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,20 +57,20 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, l *mirror) error {
 }
 
 // adviseOnFormer adds the way out to the error of a rewind, once the former log has been unreadable for formerTimeout.
-func (l *mirror) adviseOnFormer(err error, now time.Time) error {
+func (m *mirror) adviseOnFormer(err error, now time.Time) error {
 	if !errors.Is(err, errFormerUnreadable) {
-		l.formerUnreadableSince = time.Time{}
+		m.formerUnreadableSince = time.Time{}
 		return err
 	}
 
-	if l.formerUnreadableSince.IsZero() {
-		l.formerUnreadableSince = now
+	if m.formerUnreadableSince.IsZero() {
+		m.formerUnreadableSince = now
 	}
-	if now.Sub(l.formerUnreadableSince) < formerTimeout {
+	if now.Sub(m.formerUnreadableSince) < formerTimeout {
 		return err
 	}
 	return fmt.Errorf("%w. If you cannot correct that, stop the auditor and move %s away: it then audits the new log from its first entry",
-		err, l.former.dir)
+		err, m.former.dir)
 }
 
 // isUnusable reports whether a rewind has failed because of the former log's files.
@@ -93,9 +93,9 @@ func isOfSystem(err error) bool {
 	return ofSystem && !errors.Is(err, fs.ErrNotExist)
 }
 
-// copyFormerState replaces the empty state of l by a copy of the former log's.
-func (a *Auditor) copyFormerState(l *mirror) error {
-	dir := l.former.dir.File(stateDir)
+// copyFormerState replaces the empty state of m by a copy of the former log's.
+func (a *Auditor) copyFormerState(m *mirror) error {
+	dir := m.former.dir.File(stateDir)
 	if _, err := os.Stat(dir); err != nil {
 		return errFormerFile(err)
 	}
@@ -108,62 +108,62 @@ func (a *Auditor) copyFormerState(l *mirror) error {
 		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
 	}
 
-	if err := l.state.Discard(); err != nil {
+	if err := m.state.Discard(); err != nil {
 		return err
 	}
-	if err := former.CopyTo(l.dir.File(stateDir)); err != nil {
+	if err := former.CopyTo(m.dir.File(stateDir)); err != nil {
 		return err
 	}
-	return l.state.Open()
+	return m.state.Open()
 }
 
 // rewind turns the copy of the former state into that of the shared prefix, and records the prefix as audited.
-func (s source) rewind(ctx context.Context, l *mirror) error {
-	formerLeaves, err := os.Open(l.former.dir.File(leavesFile))
+func (s source) rewind(ctx context.Context, m *mirror) error {
+	formerLeaves, err := os.Open(m.former.dir.File(leavesFile))
 	if err != nil {
 		return errFormerFile(err)
 	}
 	defer formerLeaves.Close()
 
-	shared, err := s.sharedPrefix(ctx, l)
+	shared, err := s.sharedPrefix(ctx, m)
 	if err != nil {
 		return err
 	}
-	if shared.Size == 0 || shared.Size < l.state.Head().Size-shared.Size {
+	if shared.Size == 0 || shared.Size < m.state.Head().Size-shared.Size {
 		return fmt.Errorf("%w: the logs share only %d entries", errNoRewind, shared.Size)
 	}
 
-	log, err := s.copyLeaves(ctx, l, formerLeaves, shared)
+	log, err := s.copyLeaves(ctx, m, formerLeaves, shared)
 	if err != nil {
 		return err
 	}
-	if err := l.state.LoadMap(ctx); err != nil {
+	if err := m.state.LoadMap(ctx); err != nil {
 		return err
 	}
-	if err := l.removeLost(ctx, formerLeaves, log); err != nil {
+	if err := m.removeLost(ctx, formerLeaves, log); err != nil {
 		return err
 	}
 
-	if err := l.state.Flush(); err != nil {
+	if err := m.state.Flush(); err != nil {
 		return err
 	}
-	return l.setAudited(log)
+	return m.setAudited(log)
 }
 
 // sharedPrefix finds by binary search how many full tiles of the state's log the target begins with. It leaves out the target's
 // last leaf, which has checks of its own.
-func (s source) sharedPrefix(ctx context.Context, l *mirror) (shared proof.Prefix, _ error) {
-	theirHashes := s.node.Tiles(ctx, l.target)
+func (s source) sharedPrefix(ctx context.Context, m *mirror) (shared proof.Prefix, _ error) {
+	theirHashes := s.node.Tiles(ctx, m.target)
 	low := int64(0)
-	high := min(l.state.Head().Size, l.former.size, l.target.Size-1) / tileWidth
+	high := min(m.state.Head().Size, m.former.size, m.target.Size-1) / tileWidth
 
 	for low < high {
 		tiles := (low + high + 1) / 2
-		ours, err := merkle.OpenLog(tiles*tileWidth, l.state)
+		ours, err := merkle.OpenLog(tiles*tileWidth, m.state)
 		if err != nil {
 			return shared, err
 		}
-		theirs, err := l.target.Prefix(ours.Size(), theirHashes)
+		theirs, err := m.target.Prefix(ours.Size(), theirHashes)
 		if err != nil {
 			return shared, errNotServed(err)
 		}
@@ -179,9 +179,9 @@ func (s source) sharedPrefix(ctx context.Context, l *mirror) (shared proof.Prefi
 }
 
 // copyLeaves copies the leaves of the shared prefix, and hashes them against its signed root. It fetches those that are damaged.
-func (s source) copyLeaves(ctx context.Context, l *mirror, from *os.File, shared proof.Prefix) (log merkle.Log, _ error) {
+func (s source) copyLeaves(ctx context.Context, m *mirror, from *os.File, shared proof.Prefix) (log merkle.Log, _ error) {
 	for index := range shared.Size / tileWidth {
-		want, err := l.tileHash(index)
+		want, err := m.tileHash(index)
 		if err != nil {
 			return log, err
 		}
@@ -189,26 +189,26 @@ func (s source) copyLeaves(ctx context.Context, l *mirror, from *os.File, shared
 		leaves, err := readTile(from, index, tileWidth)
 		longer, pieces := log.Append(leaves...)
 		if err != nil || !hasTileHash(pieces, want) {
-			if leaves, err = s.fetchTile(ctx, l, index, want); err != nil {
+			if leaves, err = s.fetchTile(ctx, m, index, want); err != nil {
 				return log, err
 			}
 			longer, _ = log.Append(leaves...)
 		}
 
-		if err := writeLeaves(l.file, log.Size(), leaves); err != nil {
+		if err := writeLeaves(m.file, log.Size(), leaves); err != nil {
 			return log, err
 		}
 		if err := ctx.Err(); err != nil {
 			return log, err
 		}
 		log = longer
-		l.publishCopied(log.Size())
+		m.publishCopied(log.Size())
 	}
 
 	if log.Root() != shared.Root {
 		return log, errBadLeaves
 	}
-	return log, l.file.Sync()
+	return log, m.file.Sync()
 }
 
 // hasTileHash reports whether appending one full tile of leaves has added this hash to level 1.
@@ -217,8 +217,8 @@ func hasTileHash(pieces []merkle.Piece, want merkle.Hash) bool {
 }
 
 // publishCopied shows the copied leaves as the progress of the audit.
-func (l *mirror) publishCopied(size int64) {
-	p := *l.status.progress.Load()
+func (m *mirror) publishCopied(size int64) {
+	p := *m.status.progress.Load()
 	p.Audited = size
-	l.status.progress.Store(&p)
+	m.status.progress.Store(&p)
 }

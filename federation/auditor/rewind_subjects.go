@@ -23,8 +23,8 @@ var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need 
 
 // removeLost rewinds the state to the leaves of log. The subjects of the lost leaves are computed anew from the shared ones.
 // If they are many, that takes several passes over the leaves, each for a part of the subjects.
-func (l *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
-	former := l.state.Head()
+func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
+	former := m.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
 
 	var at audit.Position
@@ -34,19 +34,19 @@ func (l *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merk
 		if err != nil {
 			return err
 		}
-		if at, err = l.recompute(ctx, subjects, log.Size()); err != nil {
+		if at, err = m.recompute(ctx, subjects, log.Size()); err != nil {
 			return err
 		}
-		if err := l.storeSubjects(subjects, former); err != nil {
+		if err := m.storeSubjects(subjects, former); err != nil {
 			return err
 		}
 	}
 
-	update, err := l.state.Begin(nil)
+	update, err := m.state.Begin(nil)
 	if err != nil {
 		return err
 	}
-	return l.state.Commit(update, auditstore.Head{Position: at, LogRoot: log.Root()}, nil)
+	return m.state.Commit(update, auditstore.Head{Position: at, LogRoot: log.Root()}, nil)
 }
 
 // subjectSet has the openings and notes of some subjects. It implements audit.Subjects for them.
@@ -85,12 +85,12 @@ func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.He
 }
 
 // recompute replays the first leaves for the subjects in set, and returns the position after them.
-func (l *mirror) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
-	country, _ := proof.SplitOrigin(l.target.Origin)
+func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
+	country, _ := proof.SplitOrigin(m.target.Origin)
 	set[merkle.PolicyKey(string(country))] = new(subject) // the position lists its leaves
 
-	rules := audit.NewChecker(l.target.Origin, audit.Position{})
-	err := readLeaves(l.file, 0, size, func(leaves []merkle.Leaf) error {
+	rules := audit.NewChecker(m.target.Origin, audit.Position{})
+	err := readLeaves(m.file, 0, size, func(leaves []merkle.Leaf) error {
 		for _, leaf := range leaves {
 			if leaf.Type() != merkle.TypeSeal && set[leaf.Subject()] == nil {
 				rules.Skip(leaf)
@@ -106,10 +106,10 @@ func (l *mirror) recompute(ctx context.Context, set subjectSet, size int64) (aud
 }
 
 // storeSubjects writes the subjects of set into the state, and leaves its head as it is. One without leaves is removed.
-func (l *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
+func (m *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
 	keys := slices.SortedFunc(maps.Keys(set), func(a, b merkle.Key) int { return slices.Compare(a[:], b[:]) })
 	for some := range slices.Chunk(keys, stepLeaves) {
-		update, err := l.state.Begin(some)
+		update, err := m.state.Begin(some)
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (l *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
 			*opening = set[k].opening
 			*note = set[k].note
 		}
-		if err := l.state.Commit(update, head, nil); err != nil {
+		if err := m.state.Commit(update, head, nil); err != nil {
 			return err
 		}
 	}

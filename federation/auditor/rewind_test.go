@@ -189,7 +189,7 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 // A zone's auditor has the logs of all countries in one directory.
 func TestLastingUnreadableFormerLogNamesTheWayOut(t *testing.T) {
 	t.Parallel()
-	l := &mirror{former: storedLog{dir: "data/former"}}
+	m := &mirror{former: storedLog{dir: "data/former"}}
 	unreadable := errFormerFile(syscall.EIO)
 	began := time.Now()
 
@@ -203,7 +203,7 @@ func TestLastingUnreadableFormerLogNamesTheWayOut(t *testing.T) {
 		{formerTimeout, syscall.ENOSPC, false}, // the former log was read, so the count starts again
 		{2 * formerTimeout, unreadable, false},
 	} {
-		err := l.adviseOnFormer(step.err, began.Add(step.after))
+		err := m.adviseOnFormer(step.err, began.Add(step.after))
 		if !errors.Is(err, step.err) || strings.Contains(err.Error(), "move data/former away") != step.advice {
 			t.Errorf("after %s: got %v, want advice: %t", step.after, err, step.advice)
 		}

@@ -17,22 +17,22 @@ import (
 )
 
 // This file fetches the leaves of a registry's transparency log from the registry's nodes, and passes them to the
-// auditor's local copy (replica), which validates them. The nodes are not trusted: every batch of leaves must match a
-// checkpoint, the size and root hash that the registry has signed. The replica's target is the largest such checkpoint.
+// auditor's mirror, which validates them. The nodes are not trusted: every batch of leaves must match a
+// checkpoint, the size and root hash that the registry has signed. The mirror's target is the largest such checkpoint.
 
-// catchUp brings the local copy l up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
+// catchUp brings the local copy m up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
 // A rewind after a restore runs under long, and all else under ctx.
-func (a *Auditor) catchUp(ctx, long context.Context, l *mirror, c proof.Checkpoint) error {
+func (a *Auditor) catchUp(ctx, long context.Context, m *mirror, c proof.Checkpoint) error {
 	return a.fromAnyNode(ctx, func(s source) error {
-		if err := s.adopt(ctx, l, c); err != nil {
+		if err := s.adopt(ctx, m, c); err != nil {
 			return err
 		}
-		if l.audited.Size == 0 && l.former.size > 0 {
-			if err := a.rewindFormer(long, s, l); err != nil {
+		if m.audited.Size == 0 && m.former.size > 0 {
+			if err := a.rewindFormer(long, s, m); err != nil {
 				return err
 			}
 		}
-		return s.extend(ctx, l)
+		return s.extend(ctx, m)
 	})
 }
 
@@ -55,9 +55,9 @@ func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err 
 type source struct{ node *client.Client }
 
 // adopt checks that c is consistent with the largest checkpoint so far, and makes the larger one the target.
-func (s source) adopt(ctx context.Context, l *mirror, c proof.Checkpoint) error {
-	err := s.compare(ctx, l, c)
-	if _, lied := errors.AsType[*audit.MisbehaviourError](err); lied && l.unverified {
+func (s source) adopt(ctx context.Context, m *mirror, c proof.Checkpoint) error {
+	err := s.compare(ctx, m, c)
+	if _, misbehaved := errors.AsType[*audit.MisbehaviourError](err); misbehaved && m.unverified {
 		return registry.Errorf(registry.Invalid, "the log %s contradicts the checkpoint in the auditor's file %s, whose key the trust "+
 			"file lacks: the log has forked, or that file is damaged or from another registry. "+
 			"Keep the file, and add the former key to the trust file to find out which", c.Origin, auditedFile)
@@ -66,36 +66,36 @@ func (s source) adopt(ctx context.Context, l *mirror, c proof.Checkpoint) error 
 		return err
 	}
 
-	if c.Size >= l.target.Size {
-		l.target = c
-		l.unverified = false
+	if c.Size >= m.target.Size {
+		m.target = c
+		m.unverified = false
 	}
-	l.publishProgress()
+	m.publishProgress()
 	return nil
 }
 
 // compare returns an *audit.MisbehaviourError if c and the target contradict each other.
-func (s source) compare(ctx context.Context, l *mirror, c proof.Checkpoint) error {
+func (s source) compare(ctx context.Context, m *mirror, c proof.Checkpoint) error {
 	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
 	// tree, use it: a node that has forked may not serve it any more.
-	if max(c.Size, l.target.Size) == l.log.Size() {
-		return l.compareLocally(c)
+	if max(c.Size, m.target.Size) == m.log.Size() {
+		return m.compareLocally(c)
 	}
 
-	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles { return s.node.Tiles(ctx, larger) })
+	err := audit.Compare(c, m.target, func(larger proof.Checkpoint) merkle.Tiles { return s.node.Tiles(ctx, larger) })
 	if err != nil {
 		return errNotServed(err)
 	}
 	return nil
 }
 
-// extend fetches and validates the leaves that l lacks of its target.
-func (s source) extend(ctx context.Context, l *mirror) error {
+// extend fetches and validates the leaves that m lacks of its target.
+func (s source) extend(ctx context.Context, m *mirror) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	d := download{node: s.node, target: l.target, former: l.former}
-	from := l.log.Size()
+	d := download{node: s.node, target: m.target, former: m.former}
+	from := m.log.Size()
 	batches := make(chan batch)
 	var downloading errgroup.Group
 	downloading.Go(func() error {
@@ -104,8 +104,8 @@ func (s source) extend(ctx context.Context, l *mirror) error {
 	})
 
 	for b := range batches {
-		policies := s.policies(ctx, l, b.leaves)
-		if err := l.extend(ctx, b.leaves, b.end, policies); err != nil {
+		policies := s.policies(ctx, m, b.leaves)
+		if err := m.extend(ctx, b.leaves, b.end, policies); err != nil {
 			cancel()
 			_ = downloading.Wait() // the next batch no longer matters
 			return err
@@ -121,7 +121,7 @@ func (s source) extend(ctx context.Context, l *mirror) error {
 // errNotServed wraps the error for a missing or wrong answer of a node. Such an answer is not signed, so it is no evidence
 // against the registry, and its kind is Unavailable. An *audit.MisbehaviourError is returned unchanged.
 func errNotServed(err error) error {
-	if _, lied := errors.AsType[*audit.MisbehaviourError](err); lied {
+	if _, misbehaved := errors.AsType[*audit.MisbehaviourError](err); misbehaved {
 		return err
 	}
 	return registry.Errorf(registry.Unavailable, "the audited server does not serve the log correctly: its answer is missing, "+
@@ -132,14 +132,14 @@ func errNotServed(err error) error {
 // policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the
 // hash of a policy, so the content must be fetched separately. policies returns nil if the replay has all versions and
 // batch adds none. It also returns nil if the request fails, and the next batch then tries again.
-func (s source) policies(ctx context.Context, l *mirror, batch []merkle.Leaf) []proof.Entry {
-	_, complete := l.rules.Policies()
+func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []proof.Entry {
+	_, complete := m.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
 	if complete && !slices.ContainsFunc(batch, isPolicy) {
 		return nil
 	}
 
-	country, _ := proof.SplitOrigin(l.target.Origin)
+	country, _ := proof.SplitOrigin(m.target.Origin)
 	// The policy sets how long the recovery of a passport must wait. Without the policy, the replay assumes a shorter wait,
 	// and so checks less strictly. The sender of a checkpoint could cancel ctx by disconnecting, so cancellation is ignored.
 	b, err := s.node.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)

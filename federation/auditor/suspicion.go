@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// errSuspected says that the replica has a new suspicion, which its load must settle.
+// errSuspected says that the mirror has a new suspicion, which its load must settle.
 var errSuspected = errors.New("the log seems to break a rule")
 
 // suspicion is the evidence of a broken rule, before it is confirmed. suspicionFile has its first line, without the leaves.
@@ -35,33 +35,33 @@ type suspicion struct {
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
 // accuse handles a violation within p, a prefix of the target. rules is the checker that has found it.
-func (l *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
-	if l.suspicion != nil {
-		return &audit.MisbehaviourError{Origin: l.target.Origin, Detail: broken.Error(), Evidence: l.suspicion.evidence}
+func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
+	if m.suspicion != nil {
+		return &audit.MisbehaviourError{Origin: m.target.Origin, Detail: broken.Error(), Evidence: m.suspicion.evidence}
 	}
 
-	l.logger.Warn("a log seems to break a rule: replaying it to confirm that", "origin", l.target.Origin, "rule", broken.Error())
+	m.logger.Warn("a log seems to break a rule: replaying it to confirm that", "origin", m.target.Origin, "rule", broken.Error())
 	policies, _ := rules.Policies()
-	e := audit.Evidence{Claim: audit.Rule, Checkpoints: []string{l.target.Note}, Prefix: p, Policies: policies}
-	l.suspicion = &suspicion{evidence: e, checkpoint: l.target}
-	l.status.settled.Store(false)
-	l.loaded = false
+	e := audit.Evidence{Claim: audit.Rule, Checkpoints: []string{m.target.Note}, Prefix: p, Policies: policies}
+	m.suspicion = &suspicion{evidence: e, checkpoint: m.target}
+	m.status.settled.Store(false)
+	m.loaded = false
 	return errSuspected
 }
 
 // saveSuspicion writes suspicionFile. Without it, a restart would forget a checkpoint that the registry may never show again.
-func (l *mirror) saveSuspicion() error {
-	if l.suspicion.saved {
+func (m *mirror) saveSuspicion() error {
+	if m.suspicion.saved {
 		return nil
 	}
-	err := vfsutil.ReplaceOn(l.fs, l.dir.File(suspicionFile), l.suspicion.evidence.Line())
-	l.suspicion.saved = err == nil
+	err := vfsutil.ReplaceOn(m.fs, m.dir.File(suspicionFile), m.suspicion.evidence.Line())
+	m.suspicion.saved = err == nil
 	return err
 }
 
 // readSuspicion sets the suspicion from its file, if there is one.
-func (l *mirror) readSuspicion(trust *proof.Trust) error {
-	e, err := readSuspicionFile(l.dir)
+func (m *mirror) readSuspicion(trust *proof.Trust) error {
+	e, err := readSuspicionFile(m.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -69,17 +69,17 @@ func (l *mirror) readSuspicion(trust *proof.Trust) error {
 		return err
 	}
 	if err != nil {
-		return l.errOwnFiles(err)
+		return m.errOwnFiles(err)
 	}
 
-	c, err := l.openStored(trust, e.Checkpoints[0])
+	c, err := m.openStored(trust, e.Checkpoints[0])
 	if err != nil {
-		return l.errOwnFiles(err)
+		return m.errOwnFiles(err)
 	}
 	if !c.BeginsWith(e.Prefix) {
-		return l.errOwnFiles(errors.New("the suspected entries are not those of the signed checkpoint"))
+		return m.errOwnFiles(errors.New("the suspected entries are not those of the signed checkpoint"))
 	}
-	l.suspicion = &suspicion{evidence: e, checkpoint: c, saved: true}
+	m.suspicion = &suspicion{evidence: e, checkpoint: c, saved: true}
 	return nil
 }
 
@@ -95,19 +95,19 @@ func readSuspicionFile(dir witness.Dir) (e audit.Evidence, _ error) {
 }
 
 // confirm validates the suspected leaves on a state that was built for this purpose. If they pass, it drops the suspicion.
-func (l *mirror) confirm(ctx context.Context) error {
-	p := l.suspicion.evidence.Prefix
-	from := min(l.audited.Size, p.Size)
-	if err := l.checkLeaves(from, p); err != nil {
+func (m *mirror) confirm(ctx context.Context) error {
+	p := m.suspicion.evidence.Prefix
+	from := min(m.audited.Size, p.Size)
+	if err := m.checkLeaves(from, p); err != nil {
 		return err
 	}
 	if from < p.Size {
-		l.target = l.suspicion.checkpoint
+		m.target = m.suspicion.checkpoint
 	}
 
-	l.rules.Learn(l.suspicion.evidence.Policies)
-	err := readLeaves(l.file, from, p.Size, func(leaves []merkle.Leaf) error {
-		if err := l.validate(leaves, p); err != nil {
+	m.rules.Learn(m.suspicion.evidence.Policies)
+	err := readLeaves(m.file, from, p.Size, func(leaves []merkle.Leaf) error {
+		if err := m.validate(leaves, p); err != nil {
 			return err
 		}
 		return ctx.Err()
@@ -116,23 +116,23 @@ func (l *mirror) confirm(ctx context.Context) error {
 		return err
 	}
 
-	if err := l.fs.Remove(l.dir.File(suspicionFile)); err != nil {
+	if err := m.fs.Remove(m.dir.File(suspicionFile)); err != nil {
 		return err
 	}
-	l.suspicion = nil
-	l.logger.Warn("the log keeps the rules, and the auditor's state was damaged: check this machine's memory and disk",
-		"origin", l.target.Origin)
+	m.suspicion = nil
+	m.logger.Warn("the log keeps the rules, and the auditor's state was damaged: check this machine's memory and disk",
+		"origin", m.target.Origin)
 	return nil
 }
 
 // checkLeaves hashes the stored leaves from an index on, up to the end of p, and compares the root.
-func (l *mirror) checkLeaves(from int64, p proof.Prefix) error {
-	log, err := l.openLog(from)
+func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
+	log, err := m.openLog(from)
 	if err != nil {
 		return err
 	}
 
-	err = readLeaves(l.file, from, p.Size, func(leaves []merkle.Leaf) error {
+	err = readLeaves(m.file, from, p.Size, func(leaves []merkle.Leaf) error {
 		log, _ = log.Append(leaves...)
 		return nil
 	})
@@ -151,9 +151,9 @@ func (a *Auditor) settleSuspicions(long context.Context) error {
 	}
 
 	for _, origin := range origins {
-		l, err := a.mirror(origin)
+		m, err := a.mirror(origin)
 		if err == nil {
-			err = a.withState(long, l, func() error { return nil })
+			err = a.withState(long, m, func() error { return nil })
 		}
 		if err != nil {
 			return err
@@ -165,8 +165,8 @@ func (a *Auditor) settleSuspicions(long context.Context) error {
 
 // suspectedLogs returns the origins of the registry's logs that have a suspicion, and no finding yet.
 func (a *Auditor) suspectedLogs() (origins []string, _ error) {
-	for origin, l := range a.mirrors {
-		if l.suspicion != nil && l.failed == nil {
+	for origin, m := range a.mirrors {
+		if m.suspicion != nil && m.failed == nil {
 			origins = append(origins, origin)
 		}
 	}

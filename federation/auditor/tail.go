@@ -17,27 +17,28 @@ import (
 const maxTailLeaves = 4 * batchLeaves
 
 // errBadTail says that the newest leaves and the state together do not give the audited root. Either may be damaged.
-var errBadTail = cause.FileDamaged.Attach(errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
+var errBadTail = cause.FileDamaged.Attach(
+	errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
 
 // tail returns the first index of the state's last tile, and the prefix at which the tail ends. That includes the audited leaves
 // that the state lacks, unless they are too many to read at each start.
-func (l *mirror) tail() (first int64, end proof.Prefix) {
-	head := l.state.Head()
+func (m *mirror) tail() (first int64, end proof.Prefix) {
+	head := m.state.Head()
 	first = (head.Size - 1) / tileWidth * tileWidth
-	if l.audited.Size-head.Size > maxTailLeaves {
+	if m.audited.Size-head.Size > maxTailLeaves {
 		return first, proof.Prefix{Size: head.Size, Root: head.LogRoot}
 	}
-	return first, l.audited
+	return first, m.audited
 }
 
 // checkTail returns errBadTail if the tail needs a repair. An empty state has nothing to lose, and a suspicion must be settled
 // without the registry.
-func (l *mirror) checkTail() error {
-	if l.state.Head().Size == 0 || l.suspicion != nil {
+func (m *mirror) checkTail() error {
+	if m.state.Head().Size == 0 || m.suspicion != nil {
 		return nil
 	}
 
-	err := l.checkLeaves(l.tail())
+	err := m.checkLeaves(m.tail())
 	if errors.Is(err, errBadLeaves) {
 		return errBadTail
 	}
@@ -46,29 +47,29 @@ func (l *mirror) checkTail() error {
 
 // repairTail replaces the tail by the node's leaves, if those give its root. If the state is at fault instead, the error is
 // auditstore.ErrDamaged.
-func (s source) repairTail(ctx context.Context, l *mirror) error {
-	first, end := l.tail()
-	before, err := l.openLog(first)
+func (s source) repairTail(ctx context.Context, m *mirror) error {
+	first, end := m.tail()
+	before, err := m.openLog(first)
 	if err != nil {
 		return err
 	}
 
-	leaves, err := download{node: s.node, target: l.target}.leaves(ctx, first, end.Size)
+	leaves, err := download{node: s.node, target: m.target}.leaves(ctx, first, end.Size)
 	if err != nil {
 		return errNotReplaced(first, err)
 	}
 	leaves = leaves[:end.Size-first]
 	if log, _ := before.Append(leaves...); log.Root() == end.Root {
-		return l.replaceLeaves(first, leaves)
+		return m.replaceLeaves(first, leaves)
 	}
 
 	// The node has sent wrong leaves, unless its proofs show that a stored root is wrong.
-	hashes := s.node.Tiles(ctx, l.target)
+	hashes := s.node.Tiles(ctx, m.target)
 	for _, stored := range []proof.Prefix{{Size: first, Root: before.Root()}, end} {
 		if stored.Size == 0 {
 			continue
 		}
-		proved, err := l.target.Prefix(stored.Size, hashes)
+		proved, err := m.target.Prefix(stored.Size, hashes)
 		if err != nil {
 			return errNotReplaced(first, err)
 		}

@@ -201,7 +201,7 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 }
 
 // checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there. In the
-// request a, Old is the size that the log believes last to have, and Growth is the consistency proof from that size to c.
+// request a, Old is the size that the log believes last to have, and ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
@@ -248,7 +248,9 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 
 	// Compute the root hash that the request's proof implies for the size of last. If the proof leads from that root to c,
 	// and the root is not that of last, then the log has signed two histories.
-	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof}
+	claimed := proof.Prefix{
+		Size: last.Size, Root: merkle.GrownFrom(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof,
+	}
 	if misbehaviour, ok := errors.AsType[*audit.MisbehaviourError](audit.ComparePrefix(last, c, claimed)); ok {
 		path, err := l.dir.Keep(misbehaviour.Evidence)
 		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", misbehaviour, "evidence", path, "error", err)

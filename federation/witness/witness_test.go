@@ -82,7 +82,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 		status   int
 		evidence string // the file that the witness stores beside its checkpoint
 	}{
-		"growth":                   {[]byte(good), 200, ""},
+		"a larger log":             {[]byte(good), 200, ""},
 		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
 		"an unknown signature too": {[]byte(good + "— other.example AAAAAAAA\n"), 200, ""},
 		// Malformed requests get 400. A proof may have at most 63 hashes.

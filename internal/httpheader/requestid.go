@@ -1,5 +1,6 @@
-// Package httpheader parses Retry-After, and defines the ID under which a request appears in a server's log. An ID that comes over the network is a
-// stranger's text, so servers and clients take only a valid one.
+// Package httpheader parses Retry-After, and defines the ID under which a request appears in a server's log.
+//
+// An ID that comes over the network is a stranger's text, so servers and clients take only a valid one.
 package httpheader
 
 import "strings"

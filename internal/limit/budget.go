@@ -23,7 +23,7 @@ const NoTotal = math.MaxInt64 / 2
 type Budget struct {
 	Total, Share int64
 
-	// Short is the most that a short request holds. A Hold that is larger must leave a quarter of the total free.
+	// Short is the most that a short request holds. A Reservation that is larger must leave a quarter of the total free.
 	Short int
 
 	// Refuse returns the error for a refusal of this kind. It may be called under a lock, so it must not block.
@@ -106,7 +106,7 @@ func (b *Budget) add(from Source, n int64) {
 	}
 }
 
-// Reservation is one request's part of a budget. Its size changes while the request is answered. A Hold is not safe
+// Reservation is one request's part of a budget. Its size changes while the request is answered. A Reservation is not safe
 // for concurrent use.
 type Reservation struct {
 	Of   *Budget
@@ -114,28 +114,28 @@ type Reservation struct {
 	size int64
 }
 
-// Resize changes the hold to size. If it grows, the errors are those of Take. It can always shrink.
-func (h *Reservation) Resize(size int) error {
-	more := int64(size) - h.size
+// Resize changes the reservation to size. If it grows, the errors are those of Take. It can always shrink.
+func (r *Reservation) Resize(size int) error {
+	more := int64(size) - r.size
 	if more <= 0 {
-		h.Of.Give(h.From, -more)
-		h.size += more
+		r.Of.Give(r.From, -more)
+		r.size += more
 		return nil
 	}
 
-	total := h.Of.Total
-	if size > h.Of.Short {
+	total := r.Of.Total
+	if size > r.Of.Short {
 		total = total / 4 * 3
 	}
-	if err := h.Of.takeOf(total, h.From, more); err != nil {
+	if err := r.Of.takeOf(total, r.From, more); err != nil {
 		return err
 	}
-	h.size += more
+	r.size += more
 	return nil
 }
 
 // Size returns how much is held.
-func (h *Reservation) Size() int64 { return h.size }
+func (r *Reservation) Size() int64 { return r.size }
 
 // Release returns all that is held. Call it once.
-func (h *Reservation) Release() { h.Of.Give(h.From, h.size) }
+func (r *Reservation) Release() { r.Of.Give(r.From, r.size) }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// This file gives the copies of a stalled request other connections. They use a spare pool, so the host's own connections stay
+// This file gives the hedges of a stalled request other connections. They use a spare pool, so the host's own connections stay
 // untouched while they work. The spare pool replaces them only if it gets a response and they get none.
 
 type hedgesKey struct{}
@@ -19,13 +19,13 @@ type hedges struct {
 	trips []*trip
 }
 
-// WithHedging returns the context for a request that may be sent several times at once. Under Failover, each copy avoids the connection
-// and the address of the original.
+// WithHedging returns the context for a request that may be sent several times at once. Under Failover, each hedge avoids the
+// connection and the address of the original.
 func WithHedging(ctx context.Context) context.Context {
 	return context.WithValue(ctx, hedgesKey{}, new(hedges))
 }
 
-// begin chooses the pool of a request. original is nil unless the request is a copy.
+// begin chooses the pool of a request. original is nil unless the request is a hedge.
 func (f *failover) begin(r *http.Request) (t, original *trip) {
 	host := r.URL.Host
 	c, ok := r.Context().Value(hedgesKey{}).(*hedges)

@@ -40,7 +40,7 @@ func TestHedgeReplacesOnlySilentConnections(t *testing.T) {
 			}
 
 			if response, address := reachedBy(ctx, transport); response == nil || address == first {
-				t.Errorf("the copy has reached %q, want another address than the original", address)
+				t.Errorf("the hedge has reached %q, want another address than the original", address)
 			}
 			cancel()
 			synctest.Wait()
@@ -50,7 +50,7 @@ func TestHedgeReplacesOnlySilentConnections(t *testing.T) {
 				t.Errorf("other requests succeed: %t, but later ones stay at the first address: %t", othersSucceed, stayed)
 			}
 			if n := all[0].connections.Load() + all[1].connections.Load(); n != 2 {
-				t.Errorf("got %d connections, want one for the original, and one for the copy", n)
+				t.Errorf("got %d connections, want one for the original, and one for the hedge", n)
 			}
 		})
 	}

@@ -21,8 +21,8 @@ type Watched[T any] struct {
 	load    func() (T, error)
 	current atomic.Pointer[loaded[T]]
 
-	checking sync.Mutex // guards stamps; nobody waits for it
-	stamps   ChangeDetector
+	checking sync.Mutex // guards changes; nobody waits for it
+	changes  ChangeDetector
 }
 
 type loaded[T any] struct {
@@ -36,7 +36,7 @@ func Watch[T any](path string, load func() (T, error)) (*Watched[T], error) {
 	w := &Watched[T]{load: load}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		w.path = path
-		_, _ = w.stamps.Changed(path) // before load, so that no change is missed; load reports an unreadable file
+		_, _ = w.changes.Changed(path) // before load, so that no change is missed; load reports an unreadable file
 	}
 
 	value, err := load()
@@ -76,7 +76,7 @@ func (w *Watched[T]) refresh() *loaded[T] {
 	defer w.checking.Unlock()
 
 	next := *w.current.Load()
-	changed, err := w.stamps.Changed(w.path)
+	changed, err := w.changes.Changed(w.path)
 	if err == nil && (changed || next.err != nil) {
 		var value T
 		value, err = w.load()

@@ -1,5 +1,7 @@
-// Package timeutil sleeps until a context ends, and measures the age of a cached value. Package time would use only the monotonic clock, which stops while the machine is
-// suspended. The wall clock keeps running, but can be set back. So this package reads both, and takes the greater age.
+// Package timeutil sleeps until a context ends, and measures the age of a cached value.
+//
+// For an age, package time would use only the monotonic clock, which stops while the machine is suspended. The wall clock keeps
+// running, but can be set back. So this package reads both, and takes the greater age.
 package timeutil
 
 import "time"

@@ -34,7 +34,7 @@ func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answe
 	return answers
 }
 
-// The metadata and the JWK Set with "accredited" follow each change of an organisation's standing, also from the caches.
+// The metadata and the JWK Set with "accredited" follow each change of an organisation's status, also from the caches.
 func TestStandardRoutesShowAccreditation(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -233,7 +233,7 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 			t.Helper()
 			c, err := wire.ParseCursor(a.Header.Get("Dcann-Index"))
 			if err != nil || c.Epoch != f.store.Timelines().Present().Epoch {
-				t.Fatalf("Dcann-Index: got error %v in %v, want a cursor of the current incarnation", err, a.Header)
+				t.Fatalf("Dcann-Index: got error %v in %v, want a cursor of the current timeline", err, a.Header)
 			}
 			return c.Number()
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// setConsistencyProof sets the header with the consistency proof from the size that the client knows to the checkpoint of b. The header
-// only saves a round trip, so it is left out if anything is wrong. The client then asks for tiles.
+// setConsistencyProof sets the header with the consistency proof from the size that the client knows to the checkpoint of b. The
+// header only saves a round trip, so it is left out if anything is wrong. The client then asks for tiles.
 func (s proofHandlers) setConsistencyProof(c echo.Context, b *proof.Bundle) {
 	known, err := strconv.ParseInt(c.Request().Header.Get(wire.HeaderKnownSize), 10, 64)
 	if err != nil || known < 1 {

@@ -20,16 +20,16 @@ import (
 
 // restoredTwice is the history of a journal that was restored twice from the same backup. The backup has 3 entries,
 // up to Raft index 20.
-// Each row says at which journal position and Raft index an incarnation branched off.
+// Each row says at which journal position and Raft index a timeline branched off.
 var restoredTwice = state.Timelines{
 	{Epoch: 100, Position: 0, Index: 2, Began: 2},
 	{Epoch: 200, Position: 3, Index: 20, Began: 23},
 	{Epoch: 300, Position: 3, Index: 20, Began: 24},
 }
 
-// A cursor has the form INCARNATION.POSITION. Each restore begins a new incarnation of the journal.
-// A cursor of an earlier incarnation stays valid only if its position is in the part that the restore kept. A refusal
-// suggests the last position that both histories share. Level 1 is the state format that has no incarnations yet.
+// A cursor has the form EPOCH.POSITION. Each restore begins a new timeline of the journal.
+// A cursor of an earlier timeline stays valid only if its position is in the part that the restore kept. A refusal
+// suggests the last position that both histories share. Cluster version 1 has no timelines yet.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	founded := state.Timelines{{Epoch: 500, Position: 0, Index: 2}, {Epoch: 600, Position: 0, Index: 2}}
@@ -40,9 +40,9 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 		suggested string // the cursor that a refusal suggests
 		detail    string
 	}{
-		"the beginning":           {history: restoredTwice, after: "start", accepted: "start"},
-		"the current incarnation": {history: restoredTwice, after: "300.6", accepted: "300.6"},
-		"a number alone":          {history: restoredTwice, after: "6", accepted: "300.6"},
+		"the beginning":        {history: restoredTwice, after: "start", accepted: "start"},
+		"the current timeline": {history: restoredTwice, after: "300.6", accepted: "300.6"},
+		"a number alone":       {history: restoredTwice, after: "6", accepted: "300.6"},
 		"a number alone, beyond the end": {
 			history: restoredTwice,
 			after:   "7", suggested: "start",
@@ -65,15 +65,15 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 			history:   restoredTwice,
 			after:     "150.1",
 			suggested: "start",
-			detail:    "no incarnation 150. Check the cursor",
+			detail:    "no timeline 150. Check the cursor",
 		},
 		"nothing is shared": {
 			history: founded,
 			after:   "500.0", suggested: "start",
 			detail: "Discard the events that you have read from position 0 onwards, and resume with after=start",
 		},
-		"at level 1":           {history: nil, after: "6", accepted: "6"},
-		"at level 1, of later": {history: nil, after: "100.1", suggested: "start", detail: "no incarnation 100"},
+		"at cluster version 1":           {history: nil, after: "6", accepted: "6"},
+		"at cluster version 1, of later": {history: nil, after: "100.1", suggested: "start", detail: "no timeline 100"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -94,7 +94,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	}
 }
 
-// A min_index has the form INCARNATION.INDEX. One of an earlier incarnation is refused if the restore lost that index,
+// A min_index has the form EPOCH.INDEX. One of an earlier timeline is refused if the restore lost that index,
 // which is every index after 20. The table gives the value that the refusal suggests, or "" if it is accepted.
 func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
@@ -106,7 +106,7 @@ func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 		"100.1":  "",
 		"200.21": "300.20",
 		"100.21": "300.20",
-		"150.1":  "0", // an unknown incarnation
+		"150.1":  "0", // an unknown timeline
 	} {
 		c, err := wire.ParseCursor(index)
 		if err != nil {
@@ -201,7 +201,7 @@ func (d manualCluster) create(t *testing.T) {
 	d.apply(t, p)
 }
 
-// If a new incarnation begins while a stream is open, the stream continues only if the journal still holds
+// If a new timeline begins while a stream is open, the stream continues only if the journal still holds
 // everything that it has told. A node that was recovered may have to take back entries that it has shown.
 func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	t.Parallel()
@@ -254,21 +254,21 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 		return e
 	}
 
-	// At level 1 of the state format there are no incarnations, and a cursor is only a position.
+	// At cluster version 1 there are no timelines, and a cursor is only a position.
 	old := follow("0")
 	if e := event(old); e.Cursor != wire.CursorAt(0, 1) {
-		t.Errorf("at level 1 the cursor is %s, want a number alone", e.Cursor)
+		t.Errorf("at cluster version 1 the cursor is %s, want a number alone", e.Cursor)
 	}
 
-	// Level 2 begins the first incarnation. The open stream continues in it.
+	// Cluster version 2 begins the first timeline. The open stream continues in it.
 	d.apply(t, clusterVersion)
 	d.create(t)
 	firstTimeline := st.Timelines().Present().Epoch
 	if e := event(old); e.Cursor != wire.CursorAt(firstTimeline, 2) {
-		t.Errorf("at level 2 the cursor is %s, want %d.2", e.Cursor, firstTimeline)
+		t.Errorf("at cluster version 2 the cursor is %s, want %d.2", e.Cursor, firstTimeline)
 	}
 
-	// The stream "ahead" reads position 3. Then a new incarnation begins at that position.
+	// The stream "ahead" reads position 3. Then a new timeline begins at that position.
 	ahead := follow("2")
 	d.create(t)
 	event(ahead) // position 3
@@ -278,14 +278,14 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	fresh := follow("2")
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(secondTimeline, 3) {
-		t.Errorf("after the new incarnation the cursor is %s, want %d.3", e.Cursor, secondTimeline)
+		t.Errorf("after the new timeline the cursor is %s, want %d.3", e.Cursor, secondTimeline)
 	}
 
 	d.apply(t, state.TimelineProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
 	event(fresh)
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(st.Timelines().Present().Epoch, 5) {
-		t.Errorf("an unaffected stream continues with %s, want position 5 of the current incarnation", e.Cursor)
+		t.Errorf("an unaffected stream continues with %s, want position 5 of the current timeline", e.Cursor)
 	}
 
 	// The stream "ahead" must have ended, and cannot be resumed with its last cursor.

@@ -39,7 +39,7 @@ type eventPages struct {
 }
 
 // journalState changes when existing entries would render differently, which invalidates the cache. erasure rises when a record
-// is erased, which may remove content from its events. incarnation rises with a restore from a backup, and is part of each
+// is erased, which may remove content from its events. epoch rises with a restore from a backup, and is part of each
 // event's cursor.
 type journalState struct{ erasure, epoch uint64 }
 
@@ -197,7 +197,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	dst = appendMember(dst, "type", kind)
 	dst = appendTime(dst, "time", e.Time)
 
-	// The same two fields of an entry have other names in a seal: the root hash, and the incarnation ("epoch").
+	// The same two fields of an entry have other names in a seal: the root hash, and the epoch.
 	subject := "subject"
 	seq := "seq"
 	if e.Type == registry.EntrySeal {

@@ -35,11 +35,11 @@ func TestEventPageCache(t *testing.T) {
 	}
 
 	for name, other := range map[string]eventQuery{
-		"another position":    {after: wire.CursorAt(1, 8), limit: math.MaxInt},
-		"another incarnation": {after: wire.CursorAt(2, 7), limit: math.MaxInt},
-		"server-sent events":  {after: lastQuery.after, limit: math.MaxInt, sse: true},
-		"seals":               {after: lastQuery.after, limit: math.MaxInt, seals: true},
-		"a limit":             {after: lastQuery.after, limit: 1},
+		"another position":   {after: wire.CursorAt(1, 8), limit: math.MaxInt},
+		"another timeline":   {after: wire.CursorAt(2, 7), limit: math.MaxInt},
+		"server-sent events": {after: lastQuery.after, limit: math.MaxInt, sse: true},
+		"seals":              {after: lastQuery.after, limit: math.MaxInt, seals: true},
+		"a limit":            {after: lastQuery.after, limit: 1},
 	} {
 		if pages.get(journal, 10, &other) != nil {
 			t.Errorf("a query with %s hits the cache, want a miss", name)

@@ -11,7 +11,7 @@ import (
 
 // This file has the read barrier: it delays or refuses a read until this node's state is as fresh as the client requires.
 
-// freshness is how fresh the client requires a read to be. level is one of:
+// freshness is how fresh the client requires a read to be. consistency is one of:
 //
 //   - stale: whatever this node has.
 //   - bounded (the default): data that is at most wire.MaxStaleness behind the leader.
@@ -40,7 +40,7 @@ func extractFreshness(q url.Values) (freshness, error) {
 		var err error
 		if f.minIndex, err = wire.ParseCursor(text); err != nil || text == wire.CursorStart {
 			return f, invalid("min_index %.60q: expected an index from the Dcann-Index header, "+
-				"<incarnation>.<number> or a number alone", text)
+				"<epoch>.<number> or a number alone", text)
 		}
 	}
 

@@ -1938,8 +1938,8 @@ components:
     Index:
       description: >-
         The index of the last Raft log entry that this node had applied. Pass it as `min_index` to any node to get data that is at
-        least as recent. The part before the dot is the incarnation, which changes when the registry is restored. Positions and
-        indexes in the body belong to the same incarnation.
+        least as recent. The part before the dot is the epoch, which changes when the registry is restored. Positions and
+        indexes in the body belong to the same epoch.
       x-dcann-node: always
       schema: {$ref: "#/components/schemas/Index"}
     WrittenIndex:
@@ -2592,8 +2592,8 @@ components:
     Cursor:
       type: string
       description: >-
-        A position in the registry's history, in the form `<incarnation>.<number>`. Pass on a cursor from a response unchanged.
-        The incarnation changes when the registry is restored. If you omit the incarnation, the server assumes the current one.
+        A position in the registry's history, in the form `<epoch>.<number>`. Pass on a cursor from a response unchanged.
+        The epoch changes when the registry is restored. If you omit the epoch, the server assumes the current one.
         Use `start` for the beginning of the history.
       pattern: "^(([1-9][0-9]{0,17}\\.)?(0|[1-9][0-9]{0,17})|start)$"
     Index:
@@ -3688,7 +3688,7 @@ components:
           format: int64
           minimum: 0
           description: >-
-            Any node that has reached this Raft index has applied the operation. The index belongs to the incarnation in the
+            Any node that has reached this Raft index has applied the operation. The index belongs to the epoch in the
             `Dcann-Index` header.
         problem: {$ref: "#/components/schemas/Problem", description: "The error, if the operation failed."}
       if: {properties: {status: {enum: [200, 201]}}}
@@ -3813,7 +3813,7 @@ components:
               root: {$ref: "#/components/schemas/Hash", description: The root hash of the map of all subjects.}
               epoch:
                 $ref: "#/components/schemas/Count"
-                description: The log's epoch, which equals the number of the registry's incarnation.
+                description: The log's epoch, which equals the number of the registry's timeline (`incarnation.number`).
     ZoneVersion:
       type: object
       description: A version of the root zone.
@@ -3979,7 +3979,7 @@ components:
         incarnation:
           type: object
           description: >-
-            The current incarnation of the registry's history. A new one starts after a restore, or after a recovery that may
+            The current timeline of the registry's history. A new one starts after a restore, or after a recovery that may
             have lost entries. Absent if the registry still uses cluster version 1, the oldest data format. The operator raises
             that version with `dcann cluster upgrade`.
           required: [number, name, position]
@@ -3987,13 +3987,13 @@ components:
             number:
               type: integer
               format: int64
-              description: Increases with each incarnation. It is the first part of a cursor.
-            name: {type: string, pattern: "^[0-9a-f]{32}$", description: A random ID for the incarnation.}
+              description: The epoch, which increases with each timeline. It is the first part of a cursor.
+            name: {type: string, pattern: "^[0-9a-f]{32}$", description: A random ID for the timeline.}
             position:
               type: integer
               format: int64
               description: >-
-                The position at which the incarnation started. Earlier entries are shared with the previous incarnation.
+                The position at which the timeline started. Earlier entries are shared with the previous timeline.
         policy: {$ref: "#/components/schemas/Policy", description: The policy in force.}
         withheld:
           type: array
@@ -5340,7 +5340,7 @@ components:
           "type": "https://dcann.org/problems/conflict",
           "title": "The request conflicts with the current state",
           "status": 409,
-          "detail": "min_index 1700000000000.12: this registry has no incarnation 1700000000000: the registry was recreated, or the index came from another registry. Retry without min_index",
+          "detail": "min_index 1700000000000.12: this registry has no timeline 1700000000000: the registry was recreated, or the index came from another registry. Retry without min_index",
           "minIndex": "0"
         }
     UnknownCursor:
@@ -5350,7 +5350,7 @@ components:
           "type": "https://dcann.org/problems/conflict",
           "title": "The request conflicts with the current state",
           "status": 409,
-          "detail": "cursor 1700000000000.12: this registry has no incarnation 1700000000000. Check the cursor for typing errors. If it is correct, it came from another registry, or this registry was restored from a backup or recreated. In that case, discard all events that you have read, and resume with after=start",
+          "detail": "cursor 1700000000000.12: this registry has no timeline 1700000000000. Check the cursor for typing errors. If it is correct, it came from another registry, or this registry was restored from a backup or recreated. In that case, discard all events that you have read, and resume with after=start",
           "after": "start"
         }
     UnknownCount:

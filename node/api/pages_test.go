@@ -125,7 +125,10 @@ func TestOrganisationsInSteps(t *testing.T) {
 		// A cancelled request stops after the first step.
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		p := &page{memory: limit.Reservation{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, throttle: &f.throttle}
+		p := &page{
+			memory: limit.Reservation{Of: f.limits.memory, From: limit.Source{Exempt: true}},
+			left:   wire.MaxPage, throttle: &f.throttle,
+		}
 		err := recordHandlers{f.writes.localState}.renderOrganisations(ctx, p, state.OrganisationQuery{})
 		if !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
 			t.Errorf("cancelled request: got %d entries and %v, want %d and context.Canceled", wire.MaxPage-p.left, err, pageStep)

@@ -115,7 +115,7 @@ func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 		if a := f.get(wire.PathEvents + wire.SuffixJSON + "?after=" + last); string(a.body) != `{"events":[]}` {
 			t.Errorf("after the last event: got %s, want an empty page", a.body)
 		}
-		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict) // the journal has no incarnation 7
+		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict) // the journal has no timeline 7
 	})
 }
 

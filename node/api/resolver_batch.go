@@ -48,7 +48,9 @@ type fetchedBatch struct {
 }
 
 // lines implements recordSource.
-func (p *resolverRecords) lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation) error {
+func (p *resolverRecords) lines(
+	b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation,
+) error {
 	if err := memory.Resize(int(memory.Size()) + len(ids)*bufferPerID); err != nil {
 		return err
 	}

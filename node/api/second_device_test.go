@@ -31,7 +31,7 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // A wallet on a second device does not know the passport's granted strands. It needs private reads from the old
-// country (the donor) and the new one (the recipient), and must warn if strands may be lost. The steps build on
+// country (the source) and the new one (the destination), and must warn if strands may be lost. The steps build on
 // each other.
 func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
@@ -53,7 +53,7 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 			wantErr                           error
 			warning                           string
 		}{
-			{name: "the donor is busy", holder: holders[0], sourceRefusal: registry.Unavailable, wantErr: registry.Unavailable},
+			{name: "the source is busy", holder: holders[0], sourceRefusal: registry.Unavailable, wantErr: registry.Unavailable},
 			{
 				name:   "the recipient shows no strands",
 				holder: holders[0], destinationRefusal: registry.Unavailable, wantErr: nil,
@@ -61,7 +61,7 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 			},
 			{name: "both show them", holder: holders[0], wantErr: nil},
 			{
-				name:   "the donor is of an earlier release",
+				name:   "the source is of an earlier release",
 				holder: holders[1], sourceRefusal: registry.NotFound, wantErr: nil,
 				warning: "only those known to this wallet are moved (0)",
 			},

@@ -44,7 +44,7 @@ func (s statusHandlers) registry(c echo.Context) error {
 
 	s.asOf().put(c.Response().Header())
 	restorePending := s.restorePending() // read first, so that "false" never accompanies the log that has ended
-	var timeline *wire.Timeline          // the restore epoch, which rises when the registry is restored from a backup
+	var timeline *wire.Timeline
 	if i := s.state.Timelines().Present(); i.Epoch > 0 {
 		timeline = &wire.Timeline{Epoch: i.Epoch, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}

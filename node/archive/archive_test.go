@@ -199,8 +199,9 @@ func TestPackageCommentExample(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", map[string]string{"a": "hi\n"})
-	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", ClusterVersion: 1, Index: 9, Term: 2,
-		Position: 6, StateHash: "00ff", Configuration: []byte("cfg"), ConfigurationIndex: 1, Created: time.Unix(1790000000, 0)})
+	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", ClusterVersion: 1,
+		Index: 9, Term: 2, Position: 6, StateHash: "00ff",
+		Configuration: []byte("cfg"), ConfigurationIndex: 1, Created: time.Unix(1790000000, 0)})
 	must(t, err)
 
 	var b bytes.Buffer

@@ -36,7 +36,7 @@ type ChangesHeader struct {
 	Node    string `json:"node"`    // name of the node that made it
 	Version string `json:"version"` // version of the release that made it
 
-	// Timeline is the random name of the journal's incarnation, in hexadecimal. It says which timeline the indexes belong
+	// Timeline is the random name, in hexadecimal, of the timeline that the indexes belong
 	// to: they repeat in other registries, and after a restore.
 	Timeline string `json:"incarnation"`
 

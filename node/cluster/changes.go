@@ -61,7 +61,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 			"run dcann cluster upgrade")
 	}
 
-	// Until the new incarnation has begun, new entries would pass for those that the old one had at these indexes.
+	// Until the new timeline has begun, new entries would pass for those that the old one had at these indexes.
 	_, _, diverged, err := c.data.Divergence()
 	if err != nil {
 		return h, err

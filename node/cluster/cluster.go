@@ -111,8 +111,8 @@ func (c *Cluster) ExpectWrite() (parsed func()) {
 	return backlog.done
 }
 
-// SubmitClusterVersion raises the level (the cluster version), so that newer commands may be proposed. It works like Submit.
-// The error's kind is Conflict if a member's release does not support the level, or if a member has not reported recently.
+// SubmitClusterVersion raises the cluster version, so that newer commands may be proposed. It works like Submit.
+// The error's kind is Conflict if a member's release does not support that version, or if a member has not reported recently.
 func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint32) (state.Result, error) {
 	return c.writes.submit(ctx, c.writes.clusterVersionSubmission(clusterVersion))
 }

@@ -151,7 +151,7 @@ func (sim *simulation) crash(srv *server) {
 func (sim *simulation) loseLastAppends(srv *server) {
 	log, err := openQuickLog(filepath.Join(srv.dir, "raft", raftlog.FileName))
 	if err != nil {
-		return // the node has not begun yet
+		return // the node has not started yet
 	}
 	defer log.Close()
 	var entry raft.Log

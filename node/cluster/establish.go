@@ -77,7 +77,8 @@ func (l *leadership) establish() {
 	l.self.UpdateSoleVoter(l.hasLed.Load())
 }
 
-// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right. While it is not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
+// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right. While it is
+// not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
 		if l.clocks.Warning(health.AsLeader) != nil { // a local sign of a wrong clock, such as a step
@@ -100,11 +101,11 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 	return false
 }
 
-// raiseInitialClusterVersion raises an empty registry to the highest level (cluster version), so that it needs no upgrade. It reports
+// raiseInitialClusterVersion raises an empty registry to the highest cluster version, so that it needs no upgrade. It reports
 // whether establish may continue.
 //
-// It first waits until all members have confirmed that they support the level. If one does not within Config.ReportWait, the
-// registry starts at its current level, and an operator raises it later.
+// It first waits until all members have confirmed that they support that version. If one does not within Config.ReportWait, the
+// registry starts at its current version, and an operator raises it later.
 func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	store := l.data.State
 	isEmpty := store.NextPosition() == 0 && store.Policy() == nil
@@ -134,9 +135,9 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	return err == nil
 }
 
-// allSupportMaxClusterVersion reports whether every member supports state.MaxClusterVersion. Members state that in their regular status reports.
-// A member without such a report is asked directly: a founding member that missed the first election does not run Raft yet, and
-// so sends no reports.
+// allSupportMaxClusterVersion reports whether every member supports state.MaxClusterVersion. Members state that in their regular
+// status reports. A member without such a report is asked directly: a founding member that missed the first election does not run
+// Raft yet, and so sends no reports.
 func (l *leadership) allSupportMaxClusterVersion() bool {
 	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.HeartbeatTimeout)
 	defer cancel()
@@ -159,13 +160,13 @@ func (l *leadership) allSupportMaxClusterVersion() bool {
 	return true
 }
 
-// beginTimeline starts a new incarnation of the journal, if this node was restored or recovered and none has started since.
+// beginTimeline starts a new timeline of the journal, if this node was restored or recovered and none has started since.
 //
 // The journal is the numbered list of all accepted writes, which clients follow. A restore loses its end, so new writes reuse
-// the positions of lost ones. The incarnation is a generation number that lets clients tell the two apart, so it has to change
+// the positions of lost ones. Its epoch lets clients tell the two apart, so it has to change
 // before the first write.
 func (l *leadership) beginTimeline(ctx context.Context) error {
-	const versionWithTimelines = 2 // the first level that has incarnations
+	const versionWithTimelines = 2 // the first cluster version that has timelines
 	if l.data.State.ClusterVersion() < versionWithTimelines {
 		return nil
 	}

@@ -340,18 +340,18 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 
-		// Begun says that the probed node has data. n2 is a former member, and n4 is not.
-		for _, begun := range []bool{true, false} {
+		// HasRun says that the probed node has data. n2 is a former member, and n4 is not.
+		for _, hasRun := range []bool{true, false} {
 			m := *n.changer.Prober
-			m.Links = answersProbe{hello: startup.HelloReply{HasRun: begun}}
+			m.Links = answersProbe{hello: startup.HelloReply{HasRun: hasRun}}
 			record, err := peerrpc.Encode(startup.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
 			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"n2", "n4"} {
 				err := m.Probe(t.Context(), membership.Request{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
-				if refused := errors.Is(err, registry.Invalid); refused != (begun && name == "n2") {
-					t.Errorf("probe of %s, has data %t: got %v, want Invalid only for n2 with data", name, begun, err)
+				if refused := errors.Is(err, registry.Invalid); refused != (hasRun && name == "n2") {
+					t.Errorf("probe of %s, has data %t: got %v, want Invalid only for n2 with data", name, hasRun, err)
 				}
 			}
 		}

@@ -337,8 +337,8 @@ func TestLostVotersAndLeaderless(t *testing.T) {
 	})
 }
 
-// The cluster version (level) is raised only when every member is known to support it. Any other member would stop at the
-// first command of the new level.
+// The cluster version is raised only when every member is known to support it. Any other member would stop at the
+// first command of the new version.
 func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -354,10 +354,11 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 				t.Errorf("%s: got %v, want a conflict", what, err)
 			}
 		}
-		testkit.Eventually(t, "all know the present level", func() bool {
+		testkit.Eventually(t, "all know the present cluster version", func() bool {
 			return leader.writes.checkClusterVersion(state.MaxClusterVersion) == nil
 		})
-		expectRefusal("a level to come", state.MaxClusterVersion+1, " runs release ", fmt.Sprintf("cluster versions up to %d:", state.MaxClusterVersion))
+		expectRefusal("a cluster version to come", state.MaxClusterVersion+1, " runs release ",
+			fmt.Sprintf("cluster versions up to %d:", state.MaxClusterVersion))
 
 		f.server("n3").halt()
 		expectRefusal("n3 is silent", state.MaxClusterVersion, "node n3 has not been heard from lately")

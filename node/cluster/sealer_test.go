@@ -87,7 +87,7 @@ func TestJournalIsSealedAfterWrites(t *testing.T) {
 	})
 }
 
-// earlierRelease is a network on which nodes report as if their release knew only levels up to known.
+// earlierRelease is a network on which nodes report as if their release knew only cluster versions up to known.
 type earlierRelease struct {
 	peerrpc.Network
 	known *atomic.Uint32
@@ -128,7 +128,7 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 }
 
 // A registry from a release without the journal's log gets this log while clients write. Each node puts the
-// journal into its log on its own. Then the level is raised.
+// journal into its log on its own. Then the cluster version is raised.
 func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		known := new(atomic.Uint32)
@@ -140,24 +140,24 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 
 		raise := func(clusterVersion uint32) {
 			t.Helper()
-			testkit.Eventually(t, "a higher level", func() bool {
+			testkit.Eventually(t, "a higher cluster version", func() bool {
 				_, err := f.waitSettled().SubmitClusterVersion(timeoutContext(t), clusterVersion)
 				return err == nil || strings.Contains(err.Error(), "already")
 			})
 		}
 
-		// Write at the last cluster version (level) without a transparency log.
+		// Write at the last cluster version without a transparency log.
 		raise(state.VersionWithLog - 1)
 		before := f.createPassports("n1", 50)
 		if count := f.waitSettled().seals(t); count != 0 {
-			t.Fatalf("%d seals before the level of the log, want 0", count)
+			t.Fatalf("%d seals before the cluster version of the log, want 0", count)
 		}
 
 		for _, s := range f.servers {
 			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
 		}
 
-		// Keep writing while the nodes report the new release and the level is raised.
+		// Keep writing while the nodes report the new release and the cluster version is raised.
 		stop := make(chan struct{})
 		writing := make(chan []*passport, 1)
 		go func() {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// An incarnation identifies one history of the journal. Two restores of one backup put different entries at the
-// same positions, so each restore begins a new incarnation. A restart or a new leader does not.
+// A timeline identifies one history of the journal. Two restores of one backup put different entries at the
+// same positions, so each restore begins a new timeline. A restart or a new leader does not.
 func TestRestoreBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -21,7 +21,7 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 		original := f.waitSettled().st.Timelines()
 		position := f.waitSettled().st.NextPosition()
 		if len(original) != 1 {
-			t.Fatalf("a new registry has the incarnations %+v, want one", original)
+			t.Fatalf("a new registry has the timelines %+v, want one", original)
 		}
 
 		f.createPassports("n1", 3)
@@ -42,16 +42,16 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 			restored := restoredFleet.waitSettled().st.Timelines()
 			last := restored.Present()
 			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.Began {
-				t.Fatalf("after a restore at position %d: got the incarnations %+v, want %+v and a new one at that position",
+				t.Fatalf("after a restore at position %d: got the timelines %+v, want %+v and a new one at that position",
 					position, restored, original)
 			}
 			if slices.ContainsFunc(seen, func(i state.Timeline) bool { return i.Epoch == last.Epoch || i.Name == last.Name }) {
-				t.Errorf("got the incarnation %+v, want a number and name that are not in %+v", last, seen)
+				t.Errorf("got the timeline %+v, want a number and name that are not in %+v", last, seen)
 			}
 
 			seen = append(seen[:len(seen):len(seen)], last)
 
-			// Changes of leader and restarts add no incarnation.
+			// Changes of leader and restarts add no timeline.
 			name := restoredFleet.leader().cfg.Name
 			restoredFleet.server(name).halt()
 			restoredFleet.leader(name)
@@ -61,14 +61,14 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
 			if again := restoredFleet.waitSettled().st.Timelines(); !slices.Equal(again, restored) {
-				t.Errorf("after restarts there are the incarnations %+v, want %+v", again, restored)
+				t.Errorf("after restarts there are the timelines %+v, want %+v", again, restored)
 			}
 		}
 	})
 }
 
 // n1 is recovered, and its log ends with an entry that the lost majority had overruled. Readers were told the
-// majority's entry at that position. So the recovery begins an incarnation.
+// majority's entry at that position. So the recovery begins a timeline.
 func TestRecoveryBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -99,7 +99,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 			t.Fatalf("the majority's journal: got %+v, %v, want one entry", majorityEntries, err)
 		}
 
-		// The majority is lost. n1 is recovered alone and restarted, which must add exactly one incarnation.
+		// The majority is lost. n1 is recovered alone and restarted, which must add exactly one timeline.
 		for _, s := range f.servers {
 			s.halt()
 		}

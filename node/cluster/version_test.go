@@ -45,7 +45,7 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 	return peerrpc.Reply(l.hello, nil)
 }
 
-// A node whose release is too old for the cluster version (level) cannot be joined. As a member, it would stop at its
+// A node whose release is too old for the cluster version cannot be joined. As a member, it would stop at its
 // first entry.
 func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -73,7 +73,10 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 			if name == "n4" {
 				c.Net = otherRelease{
 					c.Net,
-					startup.HelloReply{HasRun: true, ClusterVersion: state.MaxClusterVersion + 1, MaxClusterVersion: state.MaxClusterVersion + 1, Version: "to come"},
+					startup.HelloReply{
+						HasRun: true, Version: "to come",
+						ClusterVersion: state.MaxClusterVersion + 1, MaxClusterVersion: state.MaxClusterVersion + 1,
+					},
 				}
 			}
 		})
@@ -91,12 +94,12 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 	})
 }
 
-// A new registry needs no upgrade, because its first leader raises the level before anything is written.
+// A new registry needs no upgrade, because its first leader raises the cluster version before anything is written.
 func TestNewRegistryStartsAtNewestClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		if got := f.waitSettled().st.ClusterVersion(); got != state.MaxClusterVersion {
-			t.Errorf("the level is %d, want %d", got, state.MaxClusterVersion)
+			t.Errorf("the cluster version is %d, want %d", got, state.MaxClusterVersion)
 		}
 	})
 }
@@ -122,7 +125,7 @@ func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 		clusterVersion := f.leader().st.ClusterVersion()
 		elected.Store(true)
 		if clusterVersion != state.MaxClusterVersion {
-			t.Errorf("the registry began at level %d, want %d", clusterVersion, state.MaxClusterVersion)
+			t.Errorf("the registry began at cluster version %d, want %d", clusterVersion, state.MaxClusterVersion)
 		}
 		f.prepare()
 		f.mustAgree()

@@ -83,7 +83,7 @@ func priorityOf(object registry.Signed) health.Priority {
 	return health.Ordinary
 }
 
-// clusterVersionSubmission returns the submission that raises the level, which is the cluster version.
+// clusterVersionSubmission returns the submission that raises the cluster version.
 func (w *writes) clusterVersionSubmission(clusterVersion uint32) submission {
 	return submission{
 		kind:  state.ClusterVersionCommand,
@@ -98,9 +98,10 @@ func (w *writes) clusterVersionSubmission(clusterVersion uint32) submission {
 	}
 }
 
-// checkClusterVersion returns an error unless all members are ready for the level.
+// checkClusterVersion returns an error unless all members are ready for the cluster version.
 func (w *writes) checkClusterVersion(clusterVersion uint32) error {
-	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.Unlogged(), w.raft.Members(), w.reports.All(), time.Now())
+	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.Unlogged(),
+		w.raft.Members(), w.reports.All(), time.Now())
 }
 
 // submit writes s, on this node or through the leader. If there is no leader, it waits for one.

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// A crash can leave other states and checkpoints beside the active state. The next start removes them,
-// because they take space: a checkpoint holds on to files that the state has long replaced.
+// A crash can leave other states and snapshots beside the active state. The next start removes them,
+// because they take space: a snapshot holds on to files that the state has long replaced.
 func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	t.Parallel()
 
@@ -33,7 +33,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 				}
 			}
 
-			// Beside the log and the active state, make two checkpoints, an unused state, a partial state and a temporary
+			// Beside the log and the active state, make two snapshots, an unused state, a partial state and a temporary
 			// pointer.
 			for _, name := range []string{
 				"raft", active, firstState, // the first state may have been active before

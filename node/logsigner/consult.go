@@ -28,7 +28,7 @@ type Consultation struct {
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
 
-	// Empty is the signed checkpoint of size 0 (Notary.SignEmpty). A witness reports its size only in response to a
+	// Empty is the signed checkpoint of size 0 (Signer.SignEmpty). A witness reports its size only in response to a
 	// checkpoint whose signature it accepts. Empty serves for that if there is no Published, or the witness rejects its key.
 	Empty string
 

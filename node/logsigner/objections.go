@@ -96,33 +96,33 @@ type objectionsFile struct {
 	Objections []Objection `json:"objections"`
 }
 
-// OpenObjections loads the stored objections of n. If the file cannot be read, Add returns that error.
-func (n *Signer) OpenObjections() *Objections {
-	s := &Objections{path: n.Guard + ".objections"}
-	text, err := os.ReadFile(s.path)
+// OpenObjections loads the stored objections of s. If the file cannot be read, Add returns that error.
+func (s *Signer) OpenObjections() *Objections {
+	o := &Objections{path: s.Guard + ".objections"}
+	text, err := os.ReadFile(o.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s
+		return o
 	}
 	if err != nil {
-		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) cannot be read: %w. "+
+		o.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) cannot be read: %w. "+
 			"Keep the file, correct the cause, and restart this node", err)
-		return s
+		return o
 	}
 
-	s.readErr = formatversion.CheckJSON(s.path, text, objectionsVersion)
-	if s.readErr != nil {
-		return s
+	o.readErr = formatversion.CheckJSON(o.path, text, objectionsVersion)
+	if o.readErr != nil {
+		return o
 	}
 
 	var f objectionsFile
 	err = json.Unmarshal(text, &f)
-	s.all = f.Objections
+	o.all = f.Objections
 	if err != nil {
-		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
+		o.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
 			"If no node's files were restored from a copy, remove that file and restart this node; otherwise keep the file",
-			s.path, err)
+			o.path, err)
 	}
-	return s
+	return o
 }
 
 // Of returns the objections to the log with this origin, including overruled ones.
@@ -145,7 +145,7 @@ func (s *Objections) Active(origin string, received ...Objection) []Objection {
 	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add stores objections from Standing or from another node. If it returns nil, all objections ever added are on disk.
+// Add stores objections from Active or from another node. If it returns nil, all objections ever added are on disk.
 func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -39,7 +39,8 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 		{"a proof stays", func(s *Objections) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
 	} {
 		err := step.do(n.OpenObjections())
-		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Active("log")) != step.wantActive || len(s.Active("other")) > 0 {
+		s := n.OpenObjections()
+		if !errors.Is(err, step.wantErr) || len(s.Active("log")) != step.wantActive || len(s.Active("other")) > 0 {
 			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log",
 				step.name, err, s.Active("log"), step.wantErr, step.wantActive)
 		}

@@ -73,12 +73,12 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 //   - log does not contain c;
 //   - c has a lower epoch than the last signed checkpoint;
 //   - c has the same epoch as the last signed checkpoint, but does not extend it.
-func (n *Signer) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
+func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) { return s.SignAmong(c, log, 0) }
 
 // SignAmong is like Sign, and also records in the guard file which membership the cluster had when c was signed. members is
 // the Raft index of the cluster's configuration, or 0 if it is unknown. Last returns it.
-func (n *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
-	signer, err := n.signer(c.Origin)
+func (s *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
+	signer, err := s.signer(c.Origin)
 	if err != nil {
 		return "", err
 	}
@@ -86,19 +86,19 @@ func (n *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err := log.Holds(c.Size, c.Root); err != nil {
 		return "", err
 	}
-	err = n.checkGuard(c, log)
+	err = s.checkGuard(c, log)
 	if errors.As(err, new(newerGuard)) {
 		return "", err
 	}
 	if err != nil {
-		return "", n.guardError(err)
+		return "", s.guardError(err)
 	}
 
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
 	if members > 0 {
 		guard = fmt.Appendf(guard, membersFormat, guardVersion, members)
 	}
-	if err := vfsutil.Replace(n.Guard, guard, 0o600); err != nil {
+	if err := vfsutil.Replace(s.Guard, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
 	}
 
@@ -107,9 +107,9 @@ func (n *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 }
 
 // guardError explains an error of checkGuard.
-func (n *Signer) guardError(err error) error {
+func (s *Signer) guardError(err error) error {
 	err = fmt.Errorf("the checkpoint was not signed, "+
-		"because the check against this node's record of earlier signatures, %s, failed: %w", n.Guard, err)
+		"because the check against this node's record of earlier signatures, %s, failed: %w", s.Guard, err)
 	if cause.MayPass(err) {
 		return fmt.Errorf("%w. The node tries again by itself", err)
 	}
@@ -118,8 +118,8 @@ func (n *Signer) guardError(err error) error {
 }
 
 // SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends it, so it can prove no fork.
-func (n *Signer) SignEmpty(origin string) (string, error) {
-	signer, err := n.signer(origin)
+func (s *Signer) SignEmpty(origin string) (string, error) {
+	signer, err := s.signer(origin)
 	if err != nil {
 		return "", err
 	}
@@ -129,8 +129,8 @@ func (n *Signer) SignEmpty(origin string) (string, error) {
 }
 
 // Signed returns the size of the last checkpoint that this node has signed in the given epoch, or 0.
-func (n *Signer) Signed(epoch uint64) int64 {
-	if last := n.Last(); last != nil && last.Epoch == epoch {
+func (s *Signer) Signed(epoch uint64) int64 {
+	if last := s.Last(); last != nil && last.Epoch == epoch {
 		return last.Size
 	}
 	return 0
@@ -145,21 +145,21 @@ type Last struct {
 
 // Last returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign
 // reports that error. It may be called from any goroutine.
-func (n *Signer) Last() *Last {
-	c, members, err := n.readGuard()
+func (s *Signer) Last() *Last {
+	c, members, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return &Last{c.Epoch, c.Size, members}
 }
 
-func (n *Signer) signer(origin string) (note.Signer, error) {
-	key, err := VerifierKey(origin, n.Key.Public())
+func (s *Signer) signer(origin string) (note.Signer, error) {
+	key, err := VerifierKey(origin, s.Key.Public())
 	if err != nil {
 		return nil, err
 	}
 	verifier, err := note.NewVerifier(key)
-	return noteSigner{verifier, n.Key}, err
+	return noteSigner{verifier, s.Key}, err
 }
 
 // noteSigner implements note.Signer. The verifier supplies the key's name and hash.
@@ -179,8 +179,8 @@ const (
 type newerGuard struct{ error }
 
 // readGuard parses the guard file. members is 0 if the second line is missing.
-func (n *Signer) readGuard() (last proof.Checkpoint, members uint64, err error) {
-	text, err := os.ReadFile(n.Guard)
+func (s *Signer) readGuard() (last proof.Checkpoint, members uint64, err error) {
+	text, err := os.ReadFile(s.Guard)
 	var root string
 	if err == nil {
 		_, err = fmt.Sscanf(string(text), guardFormat, &last.Epoch, &last.Size, &root)
@@ -192,15 +192,15 @@ func (n *Signer) readGuard() (last proof.Checkpoint, members uint64, err error) 
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
 	_, _ = fmt.Sscanf(second, membersFormat, &version, &members) // both stay 0 if the line is missing
-	if err := formatversion.Check(n.Guard, version, guardVersion); err != nil {
+	if err := formatversion.Check(s.Guard, version, guardVersion); err != nil {
 		return last, 0, newerGuard{err}
 	}
 	return last, members, err
 }
 
 // checkGuard returns an error if signing c could contradict the checkpoint in the guard file.
-func (n *Signer) checkGuard(c proof.Checkpoint, log Log) error {
-	last, _, err := n.readGuard()
+func (s *Signer) checkGuard(c proof.Checkpoint, log Log) error {
+	last, _, err := s.readGuard()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil

@@ -42,7 +42,7 @@ func (c *countingSigner) Sign(text []byte) ([]byte, error) {
 	return c.Signer.Sign(text)
 }
 
-// The notary signs a checkpoint only if it extends the last one that it signed, or belongs to a later restore epoch. Its
+// The signer signs a checkpoint only if it extends the last one that it signed, or belongs to a later epoch. Its
 // guard file records the last one: in each case, size 5 of epoch 7 in the honest log.
 func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	t.Parallel()

@@ -3,14 +3,14 @@ package raftlog
 import "sync"
 
 // sizeEstimate tracks the approximate size of the Raft log's entries, so that the log can be truncated to a size in bytes.
-// It keeps a running total of the bytes appended, and samples that total now and then in a mark. The entries after a mark
-// then take the current total minus the mark's total.
+// It keeps a running total of the bytes appended, and samples that total now and then. The entries after a sample
+// then take the current total minus the sample's total.
 //
 // An entry that this process has written counts with its boltCost. The entries found at startup are assumed to share the
 // file's size evenly.
 type sizeEstimate struct {
 	mu      sync.Mutex
-	samples []sample // in ascending order; the first mark is just before the log's first entry
+	samples []sample // in ascending order; the first sample is just before the log's first entry
 	last    uint64   // index of the last entry
 	total   int64    // running total of bytes up to last; deletions do not reduce it
 }
@@ -21,7 +21,7 @@ type sample struct {
 	bytes int64
 }
 
-// sampleEvery is the distance between two marks, in bytes. The log is truncated only at marks, so it may keep up to this
+// sampleEvery is the distance between two samples, in bytes. The log is truncated only at samples, so it may keep up to this
 // much less than the limit.
 const sampleEvery = 256 << 10
 
@@ -38,7 +38,7 @@ func (s *sizeEstimate) start(first, last uint64, size int64) {
 		return
 	}
 
-	// Divide the entries and the file's size into equal steps of about sampleEvery bytes, with a mark after each step.
+	// Divide the entries and the file's size into equal steps of about sampleEvery bytes, with a sample after each step.
 	s.samples = []sample{{index: first - 1}}
 	steps := max(size/sampleEvery, 1)
 	for i := range steps {

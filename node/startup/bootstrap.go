@@ -20,7 +20,7 @@ import (
 
 // This file gets a node without data into a cluster. Either the founding members (Config.Nodes) bootstrap a new cluster
 // together, or the leader of an existing cluster admits the node as a non-voter. To find out which, the node sends each
-// peer a hello, a call that returns the peer's status. Hello.Begun means that the peer's cluster has run.
+// peer a hello, a call that returns the peer's status. HelloReply.HasRun means that the peer's cluster has run.
 
 // Poll is the longest interval at which a waiting node polls its peers. A node without data polls at least every
 // quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
@@ -226,7 +226,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 	case missing.Len() > 0:
 		return "the other nodes: " + missing.String(), false, nil
 	case !b.isFounder():
-		return errtext.WithDetails("a cluster to be begun by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
+		return errtext.WithDetails("a cluster to be started by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
 	}
 	return "", true, nil
 }

@@ -164,7 +164,7 @@ func (d *Data) newestConfiguration() (raft.Configuration, error) {
 }
 
 // Registry returns the random ID of the registry to which this node's data belong. It is nil while the state has the
-// oldest format (feature level 1), which stores no such ID.
+// oldest format (cluster version 1), which stores no such ID.
 func (d *Data) Registry() []byte {
 	name, ok := d.State.Registry()
 	if !ok {

@@ -6,8 +6,8 @@ import (
 )
 
 // This file has the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit", a
-// node without data asks to join a running cluster. The bootstrap entry is the first entry of a cluster's Raft log. A node
-// has "begun" once it holds a later entry, which shows that its cluster has run.
+// node without data asks to join a running cluster. The bootstrap entry is the first entry of a cluster's Raft log. A later
+// entry shows that the cluster has run.
 
 // HelloRequest describes the sender of a hello call.
 type HelloRequest struct {
@@ -17,7 +17,7 @@ type HelloRequest struct {
 	Address string `cbor:"2,keyasint,omitempty"`
 	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
 	Process uint64 `cbor:"3,keyasint,omitempty"`
-	// Term is the sender's Raft term if Begun is true. It is 0 if unknown.
+	// Term is the sender's Raft term if HasRun is true. It is 0 if unknown.
 	Term uint64 `cbor:"4,keyasint,omitempty"`
 }
 
@@ -29,12 +29,12 @@ type HelloReply struct {
 
 	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if it was not restored from a backup
 
-	// Voters lists the voters that the node knows, because the caller's settings may not name the leader. If Begun is
+	// Voters lists the voters that the node knows, because the caller's settings may not name the leader. If HasRun is
 	// false, it lists the peers that the node has learned of from others.
 	Voters []peerrpc.Peer `cbor:"5,keyasint,omitempty"`
 
-	ClusterVersion    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state
-	MaxClusterVersion uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
+	ClusterVersion    uint32 `cbor:"6,keyasint,omitempty"` // cluster version of the node's state
+	MaxClusterVersion uint32 `cbor:"7,keyasint,omitempty"` // the highest cluster version that the node's release supports
 	Version           string `cbor:"8,keyasint,omitempty"` // the node's software version
 
 	// Reached is the last entry that the caller is known to have applied. If the caller's data end before that entry,
@@ -42,7 +42,7 @@ type HelloReply struct {
 	Reached Reach `cbor:"9,keyasint"`
 
 	Process  uint64 `cbor:"10,keyasint,omitempty"` // as in HelloRequest
-	Registry []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below feature level 2
+	Registry []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below cluster version 2
 	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
 	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
 	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
@@ -61,7 +61,8 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 	restored, err := o.data.restoreRecord()
 	answer := HelloReply{
 		HasRun: hasRun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
-		ClusterVersion: o.data.State.ClusterVersion(), MaxClusterVersion: state.MaxClusterVersion, Version: o.cfg.Version, Voters: o.learned.all(),
+		ClusterVersion: o.data.State.ClusterVersion(), MaxClusterVersion: state.MaxClusterVersion,
+		Version: o.cfg.Version, Voters: o.learned.all(),
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()

@@ -30,7 +30,7 @@ type Answer struct {
 	others    []peerrpc.Peer // further nodes that the reply named; they are polled too
 }
 
-// Hello sends a HelloRequest to p. begun is true if this node is a member of a cluster that has run, and expects p to be a
+// Hello sends a HelloRequest to p. hasRun is true if this node is a member of a cluster that has run, and expects p to be a
 // member too.
 func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) Answer {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)

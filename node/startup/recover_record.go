@@ -15,7 +15,7 @@ import (
 // This file has what a recovery writes. When a cluster has lost its majority for good, an operator runs Recover on one
 // surviving node, which becomes the only member. The last writes of the old cluster may be lost. So the journal, the
 // numbered list of changes that clients follow, may continue differently from what they have seen. To tell them, the next
-// leader begins a new incarnation (an epoch) of the journal.
+// leader begins a new timeline of the journal.
 
 var keyRecovered = []byte("dcann-recovered")
 
@@ -60,7 +60,7 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	if earlier != nil {
 		r.FormerMembers = earlier.FormerMembers
 
-		// If no incarnation has begun since the earlier recovery, clients have not been told of that recovery yet. So keep
+		// If no timeline has begun since the earlier recovery, clients have not been told of that recovery yet. So keep
 		// the earlier point from which the history may differ.
 		if d.State.Timelines().Present().Began <= earlier.Index {
 			r.Position = min(r.Position, earlier.Position)
@@ -148,7 +148,7 @@ func distantTerm(last uint64) uint64 {
 }
 
 // Divergence returns the journal position and the Raft index from which the current history may differ from what
-// clients saw before a restore or a recovery. diverged is false if there has been neither since the current incarnation
+// clients saw before a restore or a recovery. diverged is false if there has been neither since the current timeline
 // of the journal began.
 func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Present().Began

@@ -15,7 +15,7 @@ type Survivor struct {
 	// Index and Term are those of the last entry in the node's Raft log or state. A recovery keeps all entries up to there.
 	Index, Term uint64
 
-	// Country and Incarnations come from the state. After a crash the state is behind the log, so the newest incarnation can
+	// Country and Timelines come from the state. After a crash the state is behind the log, so the newest timeline can
 	// be missing. Both are empty if the node crashed before it first flushed its state.
 	Country   registry.Country
 	Timelines state.Timelines

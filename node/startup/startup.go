@@ -116,10 +116,10 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 		hello := func(_ context.Context, q HelloRequest) (HelloReply, error) { return b.hello(from, q) }
 		return peerrpc.Respond(ctx, request, hello)
 	}
-	return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s has not begun yet", b.cfg.Name))
+	return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
 }
 
-// hello serves the hello call. q.Begun means that the caller is a member of a running cluster that expects this node. This
+// hello serves the hello call. q.HasRun means that the caller is a member of a running cluster that expects this node. This
 // node then remembers the caller's address, and polls the caller along with the nodes in its settings.
 func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 	if q.HasRun {

@@ -122,9 +122,9 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 
 	count := next.Count - 1
 	if a.preservesAcceptances() {
-		// The statements about a strand are numbered, and the number is part of the key. The rules of level 1 (the
+		// The statements about a strand are numbered, and the number is part of the key. The rules of cluster version 1 (the
 		// first cluster version) could reset a strand's count, so count may be in use already: skip to a free number.
-		// A cluster that is still at level 1 overwrites the old row instead, because all its nodes must write alike.
+		// A cluster that is still at cluster version 1 overwrites the old row instead, because all its nodes must write alike.
 		var err error
 		count, err = a.firstUnused(count, key)
 		if err != nil {

@@ -152,7 +152,7 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
-		// A newer release would first have raised the level, and this node would have stopped there.
+		// A newer release would first have raised the cluster version, and this node would have stopped there.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 

@@ -32,7 +32,7 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	case s.NextPosition() != 0:
 		t.Errorf("after the refusal: NextPosition() = %v, want 0", s.NextPosition())
 	case s.ClusterVersion() != 1:
-		t.Errorf("after the refusal: Level() = %v, want 1", s.ClusterVersion())
+		t.Errorf("after the refusal: ClusterVersion() = %v, want 1", s.ClusterVersion())
 	}
 }
 
@@ -48,7 +48,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, rec, d)
 	first := fx.mustApply(p, op)
 
-	// Journal positions 0 to 3 are the policy, and the provider's create, its standing "pending" and its accreditation.
+	// Journal positions 0 to 3 are the policy, and the provider's create, its status "pending" and its accreditation.
 	switch {
 	case first.ID != op.ID:
 		t.Errorf("result of the create: ID = %v, want %v", first.ID, op.ID)
@@ -219,9 +219,9 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// An organisation's standing follows the registry's status statements and its own changes of name. Each change is
+// An organisation's status follows the registry's status statements and its own changes of name. Each change is
 // journaled.
-func TestOrgStatusOfOrganisations(t *testing.T) {
+func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.store.NextPosition()
@@ -230,7 +230,7 @@ func TestOrgStatusOfOrganisations(t *testing.T) {
 	wantOrgStatus := func(want registry.OrgStatus) {
 		t.Helper()
 		if got := fx.record(o.id).Organisation.OrgStatus; got != want {
-			t.Fatalf("standing %s, want %s", got, want)
+			t.Fatalf("status %s, want %s", got, want)
 		}
 	}
 
@@ -258,7 +258,7 @@ func TestOrgStatusOfOrganisations(t *testing.T) {
 	wantOrgStatus(registry.OrgRevoked)
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, o.head, registry.OrgActive, 2)))
 
-	// In the journal, operations and changes of standing are numbered separately.
+	// In the journal, operations and changes of status are numbered separately.
 	entries, err := fx.store.Journal(first, 100)
 	must(t, err)
 
@@ -299,7 +299,7 @@ func TestOrgStatusOfOrganisations(t *testing.T) {
 }
 
 // The store keeps Raft's membership configuration, but outside the state hash.
-func TestConfigurationAndVersion(t *testing.T) {
+func TestConfigurationAndClusterVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	_, before := fx.store.StateHash()
@@ -332,11 +332,11 @@ func TestConfigurationAndVersion(t *testing.T) {
 		t.Errorf("after SetConfiguration: index = %v, want 41", index)
 	}
 
-	// The level is the cluster version. The fixture is at MaxClusterVersion, and can go neither beyond it nor back.
+	// The fixture is at MaxClusterVersion, and can go neither beyond it nor back.
 	if _, err := fx.store.ClusterVersionProposal(MaxClusterVersion + 1); !errors.Is(err, registry.Invalid) {
-		t.Errorf("proposing an unknown level: got %v, want invalid", err)
+		t.Errorf("proposing an unknown cluster version: got %v, want invalid", err)
 	}
 	if _, err := fx.store.ClusterVersionProposal(1); !errors.Is(err, registry.Conflict) {
-		t.Errorf("proposing a lower level: got %v, want a conflict", err)
+		t.Errorf("proposing a lower cluster version: got %v, want a conflict", err)
 	}
 }

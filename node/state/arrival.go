@@ -15,18 +15,18 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles a passport that moves to this registry from another one, the donor.
+// This file handles a passport that moves to this registry from another one, the source.
 //
 // A history can be too large for one Raft entry. So the leader verifies the whole history and then proposes it page
 // by page. Each page writes its rows under their final keys; this is called staging. Reads cannot reach the staged
 // rows until the last page has written the record's own row.
 //
-// A move has three steps: the holder signs a transfer operation, the donor closes (freezes) the passport, and the
-// holder sends an arrival statement here, with the donor's proof of the history. A passport can leave and return;
+// A move has three steps: the holder signs a transfer operation, the source closes (freezes) the passport, and the
+// holder sends an arrival statement here, with the source's proof of the history. A passport can leave and return;
 // each period in this registry is called a stay.
 
 const (
-	maxPageBytes   = 256 << 10      // limit for the encoded pieces of one page
+	maxPageBytes   = 256 << 10      // limit for the encoded items of one page
 	stagingTimeout = 24 * time.Hour // staged rows are purged if no further page comes for this long
 
 	// carriedPosition is the Position of an operation that another country accepted. It has no journal entry here.
@@ -39,8 +39,8 @@ type arrivalPage struct {
 	ID     registry.ID
 	Name   registry.OpID // name of the arrival statement
 	Move   int           // number of the passport's earlier moves
-	Chain  merkle.Hash   // the donor's hash chain over the history; tells two histories of a passport apart
-	From   uint64        // number of pieces in earlier pages
+	Chain  merkle.Hash   // the source's hash chain over the history; tells two histories of a passport apart
+	From   uint64        // number of items in earlier pages
 	Pieces []historyItem
 	Last   *lastPage
 }
@@ -58,7 +58,7 @@ type historyItem struct {
 // lastPage has the data that completes an arrival, in addition to the staged rows.
 type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
-	Lineage  lineageRow // summary of the history, as of the time when the donor closed the passport
+	Lineage  lineageRow // summary of the history, as of the time when the source closed the passport
 	Moves    []lineageMove
 	Transfer historyItem
 	Move     moveRow // without ArrivedSalt and Position
@@ -193,7 +193,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 			"passport moved abroad", l.ID)
 	}
 
-	pieces, last, err := historyItemsOf(s.History(), o.bundle)
+	items, last, err := historyItemsOf(s.History(), o.bundle)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -203,12 +203,12 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 		return nil, nil, err
 	}
 
-	err = c.fill(pieces, last, away.Staged)
+	err = c.fill(items, last, away.Staged)
 	return c, nil, err
 }
 
-// historyItemsOf converts the verified bundle of a closed passport into the pieces to stage and the last page.
-func historyItemsOf(history *registry.Replay, b *proof.Bundle) (pieces []historyItem, last *lastPage, err error) {
+// historyItemsOf converts the verified bundle of a closed passport into the items to stage and the last page.
+func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyItem, last *lastPage, err error) {
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
@@ -229,23 +229,23 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (pieces []history
 					"the checkpoint and policies of the passport's old registry are too large: expected at most %d bytes",
 					proof.MaxClosing)
 			}
-			pieces = append(pieces, historyItem{N: uint64(step.Move), Move: move})
+			items = append(items, historyItem{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
-			// An arrival directly follows its closing, and completes the piece of that move.
-			move := pieces[len(pieces)-1].Move
+			// An arrival directly follows its closing, and completes the item of that move.
+			move := items[len(items)-1].Move
 			move.Arrival = e.JWS
 			move.ArrivedSalt = e.Salt
 		default:
 			op := newOperationRow(operations[step.Seq].Operation, carriedPosition, e.Time)
 			op.Undone = operations[step.Seq].Undone
-			pieces = append(pieces, historyItem{N: step.Seq, Op: op, Salt: e.Salt})
+			items = append(items, historyItem{N: step.Seq, Op: op, Salt: e.Salt})
 		}
 	}
 
-	// The last two pieces are the transfer operation and the move that is being completed.
-	n := len(pieces) - 2
+	// The last two items are the transfer operation and the move that is being completed.
+	n := len(items) - 2
 	lineage := lineageToRow(*l)
-	return pieces[:n], &lastPage{Lineage: lineage, Moves: lineage.Moves, Transfer: pieces[n], Move: *pieces[n+1].Move}, nil
+	return items[:n], &lastPage{Lineage: lineage, Moves: lineage.Moves, Transfer: items[n], Move: *items[n+1].Move}, nil
 }
 
 // strandsToImport returns the proved strands in the order of the record, each with its provider's last statement.
@@ -288,12 +288,12 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 	return all, nil
 }
 
-// fill skips the pieces that are staged already, and adds as many of the others as fit into the page. It adds last
-// if all pieces are in and there is room.
-func (c *arrivalPage) fill(pieces []historyItem, last *lastPage, staged uint64) error {
+// fill skips the items that are staged already, and adds as many of the others as fit into the page. It adds last
+// if all items are in and there is room.
+func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
-	for _, p := range pieces[min(staged, uint64(len(pieces))):] {
+	for _, p := range items[min(staged, uint64(len(items))):] {
 		encoded, err := encodeRow(&p)
 		size += len(encoded)
 		if err != nil || size > maxPageBytes {
@@ -358,7 +358,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	return a.arrive(of, c.Last, parsed)
 }
 
-// stage writes the rows of a piece. They may replace rows from an earlier stay of the passport.
+// stage writes the rows of an item. They may replace rows from an earlier stay of the passport.
 func (a *applier) stage(of ref, p historyItem) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)

@@ -10,7 +10,7 @@ import (
 // This file defines the content of a Raft entry, a Batch of commands, and its encoding.
 //
 // A command usually carries one signed object from a client. Applying it appends an entry to the journal, the
-// registry's change feed. The level, which some results mention, is the cluster version.
+// registry's change feed.
 
 // Limits of one Raft entry.
 const (
@@ -92,11 +92,11 @@ type Result struct {
 
 	ID       registry.ID   // the record concerned; empty if there is none
 	Op       registry.OpID // name of the signed object; empty if nothing was signed
-	Seq      uint64        // JournalEntry.Seq, or the number of the policy version, level or incarnation
+	Seq      uint64        // JournalEntry.Seq, the policy version, the cluster version, or a timeline's epoch
 	Position uint64        // position in the journal; 0 for a policy and for a command without a journal entry
 
 	// Epoch says which history Index and Position belong to: it changes when the cluster is restored from a
-	// backup. It is 0 at level 1.
+	// backup. It is 0 at cluster version 1.
 	Epoch uint64
 }
 

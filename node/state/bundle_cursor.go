@@ -15,7 +15,7 @@ func (w *historyCursor) leaves() uint64 { return w.operations + w.orgStatuses }
 // seek returns the cursor after the first from leaves of a record.
 //
 // A passport has one leaf per operation, so its cursor can jump. An organisation also has a leaf for each change of its
-// standing (its accreditation status), so its cursor walks from the nearer end. A client that remembers the history starts near
+// effective status, so its cursor walks from the nearer end. A client that remembers the history starts near
 // the newest entry.
 func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
 	if rec.lineage.Kind == registry.Passport {
@@ -108,7 +108,7 @@ func (w *historyCursor) back(p *prover, rec *record) error {
 	return p.step()
 }
 
-// secondLeaf returns the salt of the second journal entry that an operation has if it changed its organisation's standing.
+// secondLeaf returns the salt of the second journal entry that an operation has if it changed its organisation's status.
 // Otherwise it returns nil.
 func (p *prover) secondLeaf(rec *record, seq uint64, op *operationRow) (salt *proof.Bytes32, err error) {
 	var second journalRow // stays empty if the operation is the last entry of the journal

@@ -282,7 +282,7 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	}
 }
 
-// A restore from a backup begins a new incarnation. Its log has a new origin, and a checkpoint from before it is refused.
+// A restore from a backup begins a new timeline. Its log has a new origin, and a checkpoint from before it is refused.
 func TestNewTimelineStartsNewLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -8,7 +8,7 @@ import (
 
 // This file has the checks that the leader runs before it proposes a command to Raft.
 //
-// Some checks depend on the level, which is the cluster version. An operator raises it once all nodes are upgraded.
+// Some checks depend on the cluster version. An operator raises it once all nodes are upgraded.
 
 // Proposal is a command that has passed its checks. Only this package can construct one, so an unchecked command
 // cannot be proposed.
@@ -22,11 +22,11 @@ func (cur *visibleState) times(clock registry.Millis) checkTimes {
 	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
 
-// withIndex completes known, the result of a duplicate, with the applied index and the incarnation (the number that
-// changes when the cluster is restored from a backup). It passes err and a nil result through.
+// withIndex completes known, the result of a duplicate, with the applied index and the epoch.
+// It passes err and a nil result through.
 //
 // The index must cover the rows in which the duplicate was found. cur may be older than those rows, so the index is
-// read from the database. The incarnation can come from cur, because a leader begins a new incarnation before it
+// read from the database. The epoch can come from cur, because a leader begins a new timeline before it
 // accepts any write.
 func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
@@ -49,7 +49,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 // The answer reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is
 // up to date.
 //
-// The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher level, and
+// The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher cluster version, and
 // Internal if the store fails. Otherwise it is a kind that the rule for the object's type lists: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also get Quota.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
@@ -112,9 +112,9 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	return Proposal{c}, nil, nil
 }
 
-// ClusterVersionProposal returns a proposal to raise the level. Propose it only when every member supports the level:
-// a node that does not support it stops. The error's kind is Invalid for a level that this release does not
-// know, and Conflict for a level that is not above the current one.
+// ClusterVersionProposal returns a proposal to raise the cluster version. Propose it only when every member supports it:
+// a node that does not support it stops. The error's kind is Invalid for a version that this release does not
+// know, and Conflict for one that is not above the current one.
 func (s *Store) ClusterVersionProposal(clusterVersion uint32) (Proposal, error) {
 	switch now := s.ClusterVersion(); {
 	case clusterVersion > MaxClusterVersion:

@@ -9,14 +9,14 @@ import (
 )
 
 // This file looks up how each type of Raft command is handled, and applies the two commands that maintain the cluster:
-// raising the level (the cluster version), and the tick.
+// raising the cluster version, and the tick.
 
 // commandSpec describes how the state machine handles one type of command. The table commands (version.go) has one
 // spec for each type.
 type commandSpec struct {
 	command        CommandType
 	name           string // what the command carries, for error messages
-	clusterVersion uint32 // the lowest level that allows the command; at a lower level, applying it stops the node
+	clusterVersion uint32 // the lowest cluster version that allows the command; below it, applying it stops the node
 	apply          func(*applier, *Command) (Result, error)
 
 	// The remaining fields are set only for commands that carry a signed object.
@@ -64,7 +64,7 @@ func CommandFor(o registry.Signed) CommandType {
 	return CommandOf(o.Message().Header().Typ)
 }
 
-// applyClusterVersion raises the level (the cluster version), and runs the migration of each level that it passes.
+// applyClusterVersion raises the cluster version, and runs the migration of each version that it passes.
 func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	if len(c.Bytes) != 4 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command to raise the cluster version is malformed: it has %d bytes: "+
@@ -73,7 +73,7 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	clusterVersion := binary.BigEndian.Uint32(c.Bytes)
 	switch {
 	case clusterVersion > MaxClusterVersion:
-		return Result{}, &UnknownVersionError{"level", uint64(clusterVersion), MaxClusterVersion}
+		return Result{}, &UnknownVersionError{"cluster version", uint64(clusterVersion), MaxClusterVersion}
 	case clusterVersion <= a.counters.ClusterVersion:
 		return Result{Known: true, Seq: uint64(a.counters.ClusterVersion)}, nil
 	}
@@ -81,8 +81,8 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	before := a.counters.ClusterVersion
 	a.counters.ClusterVersion = clusterVersion
 
-	// From level 2 on, the journal has incarnations: each restore from a backup begins a new one, at the point where
-	// the histories diverge. The first incarnation has no predecessor, and simply begins here.
+	// From cluster version 2 on, the journal has timelines: each restore from a backup begins a new one, at the point where
+	// the histories diverge. The first timeline has no predecessor, and simply begins here.
 	if before < 2 {
 		if _, err := a.beginTimeline(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err

@@ -171,7 +171,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 	readers.Wait()
 }
 
-// A checkpoint is a complete state, as of the moment when it was made. It can be opened for reading.
+// A snapshot is a complete state, as of the moment when it was made. It can be opened for reading.
 func TestSnapshot(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -182,22 +182,22 @@ func TestSnapshot(t *testing.T) {
 	want := dump(t, s)
 	must(t, s.SnapshotTo("copy"))
 
-	// This update, seq 1, comes after the checkpoint and must not be in it.
+	// This update, seq 1, comes after the snapshot and must not be in it.
 	fx.mustUpdate(p, firstKey, p.record())
 	c, err := Open("copy", Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 	must(t, err)
 	defer c.Close()
 
-	wantSameDump(t, "checkpoint", dump(t, c), want)
+	wantSameDump(t, "snapshot", dump(t, c), want)
 	must(t, c.VerifyContent(t.Context()))
 	if v, err := c.Record(p.id); err != nil || v.Seq != 0 {
-		t.Errorf("record in the checkpoint: got %v, %v, want seq 0", v, err)
+		t.Errorf("record in the snapshot: got %v, %v, want seq 0", v, err)
 	}
 	if _, err := c.ApplyBatch(fx.log); err == nil {
 		t.Error("a state open for reading was written")
 	}
 	if err := s.SnapshotTo("copy"); err == nil {
-		t.Error("a checkpoint was written over another")
+		t.Error("a snapshot was written over another")
 	}
 	if _, err := Open("nowhere", Options{FS: fs, ReadOnly: true}); err == nil {
 		t.Error("a state that is not there was opened for reading")

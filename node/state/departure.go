@@ -11,28 +11,28 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles a passport that moves from this registry, the donor, to another one:
+// This file handles a passport that moves from this registry, the source, to another one:
 //
 //  1. The holder signs a transfer operation (checkTransfer).
-//  2. When the transfer can no longer be undone, the donor closes (freezes) the passport (closeIfFinal).
-//  3. The donor receives the proof that the passport has arrived (applyDeparture).
-//  4. After keptAfterArrival, the donor deletes all but a tombstone (purgeAway).
+//  2. When the transfer can no longer be undone, the source closes (freezes) the passport (closeIfFinal).
+//  3. The source receives the proof that the passport has arrived (applyDeparture).
+//  4. After keptAfterArrival, the source deletes all but a tombstone (purgeAway).
 //
 // A transfer can be undone during the recovery window, which the registry's policy sets. The closing and the arrival
 // are each a journal entry, and so a leaf in the Merkle log of their country.
 
-// keptAfterArrival is how long the donor keeps a passport's rows after it has received the proof of arrival.
+// keptAfterArrival is how long the source keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
 // moveRow is the stored data of one move. The leaves of its closing and its arrival contain only salted hashes, and
-// this row has the salts and texts that a proof needs beside them. At the donor, only MovedSalt is set.
+// this row has the salts and texts that a proof needs beside them. At the source, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
 	Closing     []byte // proof.Closing as JSON
 	Arrival     string // compact JWS
 	ArrivedSalt [32]byte
-	Position    uint64 // journal position of the arrival, at the recipient
+	Position    uint64 // journal position of the arrival, at the destination
 }
 
 // awayRow exists for a passport that has rows here but does not reside here. Either the passport has left, or it is
@@ -40,7 +40,7 @@ type moveRow struct {
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
-	Chain  merkle.Hash // the donor's hash chain of the history that is being staged
+	Chain  merkle.Hash // the source's hash chain of the history that is being staged
 	Staged uint64      // number of pieces staged so far
 }
 
@@ -74,8 +74,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 		return err
 	}
 
-	// The destination needs the donor's proof of the closing, and limits its size. That proof contains all versions of
-	// the donor's policy. They may fill half of the limit; the other half is reserved for the log's signed checkpoint.
+	// The destination needs the source's proof of the closing, and limits its size. That proof contains all versions of
+	// the source's policy. They may fill half of the limit; the other half is reserved for the log's signed checkpoint.
 	policyBytes := 0
 	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)

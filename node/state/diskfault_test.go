@@ -41,7 +41,7 @@ func (noRoomForCopies) MaybeError(op errorfs.Op) error {
 
 func (noRoomForCopies) String() string { return "no room for copies" }
 
-// Checkpoint fails at once on a full disk. If it waited for space, as the store's own writes do, it would block the
+// SnapshotTo fails at once on a full disk. If it waited for space, as the store's own writes do, it would block the
 // node's shutdown.
 func TestSnapshotFailsOnFullDisk(t *testing.T) {
 	t.Parallel()
@@ -49,10 +49,10 @@ func TestSnapshotFailsOnFullDisk(t *testing.T) {
 	defer s.Close()
 	fixtureOn(t, s).createPassport()
 	if err := s.SnapshotTo("copy"); !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("Checkpoint: got %v, want ENOSPC", err)
+		t.Errorf("SnapshotTo: got %v, want ENOSPC", err)
 	}
 	if err := s.DiskError(); err != nil {
-		t.Errorf("DiskError() = %v, want nil: only the checkpoint's disk is full", err)
+		t.Errorf("DiskError() = %v, want nil: only the snapshot's disk is full", err)
 	}
 	must(t, s.Flush())
 }

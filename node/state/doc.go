@@ -22,7 +22,7 @@
 //   - The journal is the change feed: one entry for each accepted change.
 //   - The log and the map are Merkle trees that are computed from the journal. A seal is a journal entry with the root
 //     of the map. A checkpoint is the signed size and root of the log.
-//   - The level is the cluster version: the set of rules that all nodes apply.
+//   - The cluster version is the set of rules that all nodes apply.
 //   - Registry time is the leader's clock, recorded in each Raft entry. It never goes backwards.
 //
 // # Files
@@ -36,7 +36,5 @@
 //   - log.go seals the journal, and updates the log and the map;
 //   - publish.go stores the signed checkpoint, and bundle.go builds proofs against it;
 //   - retention.go decides how long disclosures are kept;
-//   - sweep.go deletes expired and erased rows, and scrub.go removes their bytes from the files;
-//   - diskfull.go handles a full disk;
-//   - tablebuffer.go buffers the writes of flushes and compactions.
+//   - sweep.go deletes expired and erased rows, and scrub.go removes their bytes from the files.
 package state

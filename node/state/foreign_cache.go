@@ -50,7 +50,7 @@ func (c *provedProviders) get(id registry.ID, trust *proof.Trust, now registry.M
 }
 
 // keepNewest caches p and returns it, unless the cache has a later proof from the same log. Then it returns that one, so that an
-// older bundle cannot bring back a key or a standing.
+// older bundle cannot bring back a key or a status.
 func (c *provedProviders) keepNewest(id registry.ID, now registry.Millis, p *provedProvider) *provedProvider {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -110,7 +110,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	// The successor is refused until the zone names it for exactly this log.
 	trustBefore := n.trust
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
-	nameSuccessor("xa", epoch+1) // for another incarnation
+	nameSuccessor("xa", epoch+1) // for another timeline
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 
 	nameSuccessor("xb", epoch) // for another country

@@ -75,7 +75,7 @@ func openMem(t failer, fs vfs.FS) *Store {
 	return s
 }
 
-// newFixture returns a fixture with a policy, at the newest level.
+// newFixture returns a fixture with a policy, at the newest cluster version.
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
@@ -91,14 +91,14 @@ func fixtureOn(t failer, s *Store) *fixture {
 	return fx
 }
 
-// raiseToMaxClusterVersion raises the state to the newest level.
+// raiseToMaxClusterVersion raises the state to the newest cluster version.
 func (fx *fixture) raiseToMaxClusterVersion() {
 	fx.t.Helper()
 	p, err := fx.store.ClusterVersionProposal(MaxClusterVersion)
 	fx.mustSucceed(fx.submit(p, nil, err))
 }
 
-// fixtureAtVersion1 returns a fixture with a policy, at the level of the first release.
+// fixtureAtVersion1 returns a fixture with a policy, at the cluster version of the first release.
 func fixtureAtVersion1(t failer, s *Store, acc jws.PrivateKey) *fixture {
 	t.Helper()
 	fx := &fixture{t: t, store: s, now: start, accreditationKey: acc}

@@ -248,8 +248,8 @@ func TestKnownStatusIndex(t *testing.T) {
 	}
 }
 
-// Verifying a checkpoint finds what was altered in it, and does not alter the checkpoint.
-func TestVerifyCheckpoint(t *testing.T) {
+// Verifying a snapshot finds what was altered in it, and does not alter the snapshot.
+func TestVerifySnapshot(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
@@ -263,7 +263,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		defer c.Close()
 		index, want := s.StateHash()
 		if hash, ok := c.HashAt(index); !ok || hash != want {
-			t.Errorf("checkpoint %s: HashAt(%d) = %x, %t, want %x", dir, index, hash, ok, want)
+			t.Errorf("snapshot %s: HashAt(%d) = %x, %t, want %x", dir, index, hash, ok, want)
 		}
 		return c.VerifyContent(context.Background())
 	}
@@ -299,8 +299,8 @@ func TestVerifyCheckpoint(t *testing.T) {
 	}
 }
 
-// Verifying a checkpoint also finds a flipped bit in a table. This is an error, and does not end the process.
-func TestVerifyCheckpointFiles(t *testing.T) {
+// Verifying a snapshot also finds a flipped bit in a table. This is an error, and does not end the process.
+func TestVerifySnapshotFiles(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
@@ -329,7 +329,7 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 	}
 
 	if tables == 0 {
-		t.Fatal("the checkpoint has no tables")
+		t.Fatal("the snapshot has no tables")
 	}
 	c, err := Open("copy", Options{FS: fs, ReadOnly: true, OnFatal: func(err error) { t.Errorf("fatal: %v", err) }})
 	if err == nil {

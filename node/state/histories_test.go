@@ -110,14 +110,14 @@ func (p *player) step(st historyStep) (Result, error) {
 	return p.submit(st.Time, c, known, err)
 }
 
-// TestHistories submits the test histories of package registry to a store, at each level (cluster version). Each step
+// TestHistories submits the test histories of package registry to a store, at each cluster version. Each step
 // must have the result that its file names.
 func TestHistories(t *testing.T) {
 	t.Parallel()
-	playHistories(t, 8) // at earlier levels, only every eighth history
+	playHistories(t, 8) // at earlier cluster versions, only every eighth history
 }
 
-// playHistories plays each history at the newest level. At each earlier level, it plays one history out of oneIn.
+// playHistories plays each history at the newest cluster version. At each earlier one, it plays one history out of oneIn.
 func playHistories(t *testing.T, oneIn int) {
 	files, err := filepath.Glob(filepath.Join("..", "..", "registry", "testdata", "histories", "*.json"))
 	if err != nil || len(files) < 100 {
@@ -135,7 +135,7 @@ func playHistories(t *testing.T, oneIn int) {
 				continue
 			}
 
-			t.Run(fmt.Sprintf("level %d, %s", clusterVersion, filepath.Base(path)), func(t *testing.T) {
+			t.Run(fmt.Sprintf("cluster version %d, %s", clusterVersion, filepath.Base(path)), func(t *testing.T) {
 				t.Parallel()
 				golden.compare(t, filepath.Base(path), playHistory(t, h, clusterVersion))
 			})
@@ -145,14 +145,14 @@ func playHistories(t *testing.T, oneIn int) {
 
 var update = flag.Bool("update", false, "add the hashes that testdata/level-*.json lack")
 
-// goldenHashes holds the state hash after each history at one level. All releases must reach the same hashes.
+// goldenHashes holds the state hash after each history at one cluster version. All releases must reach the same hashes.
 type goldenHashes struct {
 	mu             sync.Mutex
 	clusterVersion uint32
 	hashes         map[string]string
 }
 
-// loadGoldenHashes loads the hashes of a level. With -update, it writes them back when the test ends.
+// loadGoldenHashes loads the hashes of a cluster version. With -update, it writes them back when the test ends.
 func loadGoldenHashes(t *testing.T, clusterVersion uint32) *goldenHashes {
 	w := &goldenHashes{clusterVersion: clusterVersion, hashes: make(map[string]string)}
 	goldenFile := fmt.Sprintf("testdata/level-%d.json", clusterVersion)
@@ -173,7 +173,7 @@ func loadGoldenHashes(t *testing.T, clusterVersion uint32) *goldenHashes {
 	return w
 }
 
-// compare fails if this release writes other rows at the level than earlier releases do. In a registry with
+// compare fails if this release writes other rows at a cluster version than earlier releases do. In a registry with
 // nodes of both, their states would differ.
 func (w *goldenHashes) compare(t *testing.T, history, hash string) {
 	w.mu.Lock()
@@ -181,8 +181,8 @@ func (w *goldenHashes) compare(t *testing.T, history, hash string) {
 	if *update && w.hashes[history] == "" {
 		w.hashes[history] = hash
 	} else if w.hashes[history] != hash {
-		t.Errorf("the state hash at level %d is %s, want %q as in earlier releases. "+
-			"A changed rule belongs to a new level (DESIGN.md, Cluster versions); -update adds the hash of a new history",
+		t.Errorf("the state hash at cluster version %d is %s, want %q as in earlier releases. "+
+			"A changed rule belongs to a new cluster version (DESIGN.md, Cluster versions); -update adds the hash of a new history",
 			w.clusterVersion, hash, w.hashes[history])
 	}
 }
@@ -202,11 +202,11 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 	}
 	defer s.Close()
 
-	// Set the policy and the level just before the first step.
+	// Set the policy and the cluster version just before the first step.
 	p := &player{s: s}
 	founded := h.Steps[0].Time - 1
 	if clusterVersion >= VersionWithLog {
-		founded-- // the entry that raises the level takes a millisecond of registry time, too
+		founded-- // the entry that raises the cluster version takes a millisecond of registry time, too
 	}
 
 	c, known, err := checkPolicy(s, []byte(h.Policy))
@@ -255,7 +255,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 			t.Errorf("%s ends as %s, %s, %d, final at %d, want %+v", want.ID, v.Status, v.Head, v.Seq, v.FinalAt, want)
 		}
 		if want.Standing != "" && (v.Organisation.OrgStatus != want.Standing || v.Organisation.Epoch != want.Epoch) {
-			t.Errorf("got standing %s and epoch %d, want %+v", v.Organisation.OrgStatus, v.Organisation.Epoch, want)
+			t.Errorf("got status %s and epoch %d, want %+v", v.Organisation.OrgStatus, v.Organisation.Epoch, want)
 		}
 		if !reflect.DeepEqual(v.AccreditedUses, want.Accredited) {
 			t.Errorf("accredited uses %+v, want %+v", v.AccreditedUses, want.Accredited)
@@ -272,7 +272,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 	return hex.EncodeToString(hash[:])
 }
 
-// A release that knows only level 6 cannot read these records, and would stop if one were committed.
+// A release that knows only cluster version 6 cannot read these records, and would stop if one were committed.
 func TestBoundsAndLocalhostAreRefusedBelowVersion7(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
@@ -281,7 +281,7 @@ func TestBoundsAndLocalhostAreRefusedBelowVersion7(t *testing.T) {
 			op, err := registry.ParseOperation([]byte(st.Operation))
 			must(t, err)
 			if err := checkAdditions(additions, op, versionWithGrants-1); !errors.Is(err, registry.Invalid) {
-				t.Errorf("%s, step %d: got %v, want it to be refused at level %d", name, i, err, versionWithGrants-1)
+				t.Errorf("%s, step %d: got %v, want it to be refused at cluster version %d", name, i, err, versionWithGrants-1)
 			}
 		}
 	}

@@ -20,20 +20,20 @@ var actEntries = map[registry.Act]registry.EntryType{
 	registry.Deactivate: registry.EntryDeactivate, registry.Erase: registry.EntryErase, registry.Transfer: registry.EntryTransfer,
 }
 
-// orgStatusEntries maps an organisation's new standing (its accreditation status) to the type of its journal entry.
+// orgStatusEntries maps an organisation's new effective status to the type of its journal entry.
 var orgStatusEntries = map[registry.OrgStatus]registry.EntryType{
 	registry.OrgActive: registry.EntryActive, registry.OrgSuspended: registry.EntrySuspended,
 	registry.OrgRevoked: registry.EntryRevoked, registry.OrgPending: registry.EntryPending,
 }
 
 // JournalEntry records one accepted signed object. An operation that also changes its organisation's
-// standing has a second entry. From level (cluster version) 4 on, policies and seals have entries too. A seal has no
-// signed object: its Subject is the root of the map, and its Seq is the number of the incarnation.
+// status has a second entry. From cluster version 4 on, policies and seals have entries too. A seal has no
+// signed object: its Subject is the root of the map, and its Seq is the epoch of the timeline.
 //
 // Seq counts from 0 within the subject:
 //   - for an operation, it is the operation's seq;
 //   - for an acceptance (a provider's statement that it stores a strand), it is the number of earlier ones;
-//   - for a change of standing, it is the number of earlier such changes.
+//   - for a change of status, it is the number of earlier such changes.
 type JournalEntry struct {
 	Position   uint64 // from 0, without gaps
 	Type       registry.EntryType
@@ -45,7 +45,7 @@ type JournalEntry struct {
 	ID         registry.ID     // of an organisation; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
 
-	Epoch uint64 // the journal's restore epoch when the entry was read; see type Timeline
+	Epoch uint64 // of the journal's timeline when the entry was read
 }
 
 // Leaf returns the entry as a leaf of the log.

@@ -25,7 +25,7 @@ import (
 // contain the signed object, which costs one or two more reads each.
 //
 // The entries and their Timeline (the number that changes with each restore from a backup) come from the same
-// commit. Otherwise an entry could be labelled with an incarnation that has a different entry at that position.
+// commit. Otherwise an entry could be labelled with a timeline that has a different entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	cur := s.visible.Load() // before the snapshot, which may be newer
 	if from >= cur.counters.NextPosition {

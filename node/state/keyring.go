@@ -128,7 +128,7 @@ func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged)
 		return false, err
 	}
 
-	// Below this level (cluster version), some nodes may run a release that never checks an imported statement again.
+	// Below this cluster version, some nodes may run a release that never checks an imported statement again.
 	// So import it only if the provider's current record still lists the key.
 	if in.counters.ClusterVersion < versionWithGrants {
 		provider, err := rec.inForce()

@@ -243,7 +243,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
 
-// Undone operations count towards the quota below level 7 (versionWithGrants), as they do on nodes of earlier releases.
+// Undone operations count towards the quota below cluster version 7 (versionWithGrants), as they do on nodes of earlier releases.
 func TestUndoneOperationsCountBelowVersion7(t *testing.T) {
 	t.Parallel()
 	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
@@ -263,10 +263,10 @@ func TestUndoneOperationsCountBelowVersion7(t *testing.T) {
 		_, err := fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 
 		if clusterVersion < versionWithGrants && registry.KindOf(err) != registry.Quota {
-			t.Errorf("level %d: got %v, want a quota error", clusterVersion, err)
+			t.Errorf("cluster version %d: got %v, want a quota error", clusterVersion, err)
 		}
 		if clusterVersion >= versionWithGrants && err != nil {
-			t.Errorf("level %d: unexpected error: %v", clusterVersion, err)
+			t.Errorf("cluster version %d: unexpected error: %v", clusterVersion, err)
 		}
 	}
 }

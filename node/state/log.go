@@ -21,7 +21,7 @@ import (
 // Both trees are updated only when the leader proposes a seal. A seal is a journal entry that records the root of the
 // map. Entries after the newest seal are called unsealed.
 //
-// While the level (the cluster version) is below VersionWithLog, there are no seals. A node then builds both trees in the
+// While the cluster version is below VersionWithLog, there are no seals. A node then builds both trees in the
 // background with FollowLog, so that the first seal has little to do.
 
 // When the next seal is due.
@@ -36,7 +36,7 @@ const logChunk = 4096
 
 // SealDue returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
 // sealEntries entries are unsealed, or there was no seal since the cluster was founded or last restored. ok is false
-// if nothing can be sealed, because the journal is empty or the level is too low.
+// if nothing can be sealed, because the journal is empty or the cluster version is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
@@ -89,7 +89,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	return Result{Seq: epoch, Position: position}, nil
 }
 
-// unsealed returns the leaves of the journal entries that are not in the log yet. Usually there are few. If the level
+// unsealed returns the leaves of the journal entries that are not in the log yet. Usually there are few. If the cluster version
 // was raised before FollowLog had finished, unsealed first catches up in chunks, which can take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
@@ -117,7 +117,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	return leaves, err
 }
 
-// FollowLog adds the next chunk of journal entries to the log and the map, while the level is too low for seals. Call
+// FollowLog adds the next chunk of journal entries to the log and the map, while the cluster version is too low for seals. Call
 // it again as long as more is true. A million entries take half a minute.
 func (s *Store) FollowLog() (more bool, err error) {
 	return s.followFrom(s.visible.Load())
@@ -179,7 +179,7 @@ func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.
 }
 
 // commitTrees commits batch, and replaces the visible trees (from) by the extended ones (to). It does nothing if the
-// level has risen meanwhile and a seal has changed the trees.
+// cluster version has risen meanwhile and a seal has changed the trees.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()

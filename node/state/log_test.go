@@ -30,7 +30,7 @@ func (fx *fixture) seal() Result {
 	return fx.mustSucceed(fx.submit(SealProposal(), nil, nil))
 }
 
-// raiseTo raises the state to a level.
+// raiseTo raises the state to a cluster version.
 func (fx *fixture) raiseTo(clusterVersion uint32) {
 	fx.t.Helper()
 	p, err := fx.store.ClusterVersionProposal(clusterVersion)
@@ -103,7 +103,7 @@ func TestFollowLog(t *testing.T) {
 	want := dump(t, fx.store)
 
 	// Two other nodes have not followed before the upgrade. One of them does so during it.
-	for _, following := range []bool{false, true} { // while the level rises
+	for _, following := range []bool{false, true} { // while the cluster version rises
 		other := open(vfs.NewMem())
 		_, err := other.ApplyBatch(fx.log[:before])
 		must(t, err)
@@ -205,8 +205,8 @@ func TestSealDue(t *testing.T) {
 	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
 }
 
-// A node that followed the journal has no seal yet when the level rises. So one is due at once.
-func TestSealIsDueWhenTheVersionRises(t *testing.T) {
+// A node that followed the journal has no seal yet when the cluster version rises. So one is due at once.
+func TestSealIsDueWhenClusterVersionRises(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
@@ -458,11 +458,11 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 	}
 }
 
-// The first policy in the journal is the one in force when the level rises, whatever its version. A registry
-// whose level rises before it has a policy begins with its first one.
+// The first policy in the journal is the one in force when the cluster version rises, whatever its version. A registry
+// whose cluster version rises before it has a policy begins with its first one.
 func TestPoliciesInTheJournal(t *testing.T) {
 	t.Parallel()
-	for _, before := range []uint64{0, 1, 3} { // versions before the level rises
+	for _, before := range []uint64{0, 1, 3} { // versions before the cluster version rises
 		s := openMem(t, vfs.NewMem())
 		fx := &fixture{t: t, store: s, now: start, accreditationKey: testkit.Key()}
 		p := registry.DefaultPolicy(testCountry)

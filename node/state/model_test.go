@@ -165,7 +165,7 @@ func (r *modelRecord) expired(d registry.Digest, now registry.Millis) bool {
 	return kept && until < now
 }
 
-// updateOrgStatus recomputes an organisation's standing, and journals it if it has changed.
+// updateOrgStatus recomputes an organisation's status, and journals it if it has changed.
 func (m *model) updateOrgStatus(r *modelRecord) {
 	var named *registry.Record
 	if r.acc.Status == registry.OrgActive {
@@ -214,7 +214,7 @@ func (m *model) compare(t failer, s *Store) {
 
 		m.compareStrands(t, r, v)
 		if o := v.Organisation; o != nil && (o.OrgStatus != r.orgStatus || o.Epoch != r.acc.Epoch) {
-			t.Fatalf("%s: standing %s, want %s", id, o.OrgStatus, r.orgStatus)
+			t.Fatalf("%s: status %s, want %s", id, o.OrgStatus, r.orgStatus)
 		}
 
 		m.compareHistory(t, s, id, r)

@@ -283,7 +283,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantHome(alice, nil)
 	n.prove(fx, alice.id)
 
-	// Moves need level 6.
+	// Moves need cluster version 6.
 	old := fixtureAtVersion1(t, n.open(), fx.accreditationKey)
 	n.wantRefused(registry.Invalid, "needs version 6", errorOf(old.submitOp(old.signTransfer(old.createPassport(), "xb"))))
 }

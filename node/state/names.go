@@ -12,13 +12,13 @@ import (
 // This file handles the names of organisations. It rejects deceptive names, and folds names for the search index.
 // Folding normalises a name, so that a search ignores case and, from versionWithNames on, accents.
 
-// versionWithNames is the first level (cluster version) at which new names are checked, and the index uses names.Fold.
+// versionWithNames is the first cluster version at which new names are checked, and the index uses names.Fold.
 const versionWithNames = 3
 
 // checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower
-// level is exempt: the organisation can keep it while changing other fields, and a recovery can restore it.
+// cluster version is exempt: the organisation can keep it while changing other fields, and a recovery can restore it.
 //
-// Only the leader calls it. ApplyBatch must accept a name that was proposed before the level was raised.
+// Only the leader calls it. ApplyBatch must accept a name that was proposed before the cluster version was raised.
 func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 	record := valid.Operation().Record
 	if clusterVersion < versionWithNames || record == nil || record.Kind != registry.Organisation {
@@ -70,7 +70,7 @@ func refusedText(where, text string, why error) error {
 	return registry.Errorf(registry.Invalid, "%s %q: %v", where, text, why)
 }
 
-// indexForms returns the folded forms under which a name may be in the index at this level. New rows use the first.
+// indexForms returns the folded forms under which a name may be in the index at this cluster version. New rows use the first.
 func indexForms(clusterVersion uint32, name string) []string {
 	if clusterVersion < versionWithNames {
 		return []string{foldName(name)}
@@ -121,7 +121,7 @@ func (a *applier) refoldFrom(r ref) error {
 	return a.schedule(0, refoldNames, r) // time 0 is always due
 }
 
-// foldName folds names at levels 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in
+// foldName folds names at cluster versions 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in
 // European names. It does not use unicode.ToLower, because the results are keys of the replicated state: two
 // releases with different Unicode tables would fork it.
 func foldName(name string) string { return strings.Map(foldRune, name) }

@@ -38,7 +38,7 @@ func (fx *fixture) searchByName(name string) []string {
 	return fx.search(OrganisationQuery{Name: name})
 }
 
-// From level (cluster version) 3 on, names with invisible or look-alike characters are refused. Existing ones stay
+// From cluster version 3 on, names with invisible or look-alike characters are refused. Existing ones stay
 // readable.
 func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 	t.Parallel()
@@ -46,7 +46,7 @@ func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 	t.Cleanup(func() { _ = s.Close() })
 	fx := fixtureAtVersion1(t, s, testkit.Key())
 
-	// At level 2, the name is still accepted.
+	// At cluster version 2, the name is still accepted.
 	p, err := s.ClusterVersionProposal(2)
 	fx.mustSucceed(fx.submit(p, nil, err))
 	old := orgWithUncheckedName(t, deceptive)
@@ -61,11 +61,11 @@ func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 		t.Errorf("got %v, want it to name the character", err)
 	}
 	if again := fx.mustSucceed(fx.submitOp(create)); !again.Known {
-		t.Error("the operation of level 2 is not known any more")
+		t.Error("the operation of cluster version 2 is not known any more")
 	}
 	if v := fx.record(old.id); v.Organisation.Record.Name != deceptive ||
 		!slices.Equal(fx.searchByName(deceptive), []string{deceptive}) {
-		t.Error("the record of level 2 is not shown, or not found")
+		t.Error("the record of cluster version 2 is not shown, or not found")
 	}
 
 	// The old one can be suspended, but not accredited.
@@ -115,7 +115,7 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	fx.wantRefused(registry.Invalid, err)
 }
 
-// Raising the level brings the index of names into its new form, however few rows an entry sweeps. No row of
+// Raising the cluster version brings the index of names into its new form, however few rows an entry sweeps. No row of
 // the old form remains.
 func TestUpgradeMigratesNameIndex(t *testing.T) {
 	t.Parallel()
@@ -135,7 +135,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 
 		// The old index ignores case, but not accents.
 		if got := fx.searchByName("SOCIÉTÉ G"); !slices.Equal(got, []string{"Société Générale"}) || fx.searchByName("lodz") != nil {
-			t.Errorf("at level 1: found %q, want only Société Générale, and no match without accents", got)
+			t.Errorf("at cluster version 1: found %q, want only Société Générale, and no match without accents", got)
 		}
 
 		// Upgrade, and rename the bank during the migration. Each tick migrates some more rows.

@@ -2,15 +2,15 @@ package state
 
 import "github.com/dcann/dcann/registry"
 
-// This file updates what the state derives from an organisation's record: its standing and the search indexes. The
-// standing is the effective accreditation status. It follows from the operator's last status statement, and from
+// This file updates what the state derives from an organisation's record: its status and the search indexes. The
+// effective status follows from the operator's last status statement, and from
 // whether the record still matches the version that was accredited.
 //
 // For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new
 // version.
 
 // organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes.
-// If the operation changes the standing, it appends a second journal entry.
+// If the operation changes the status, it appends a second journal entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	status := orgStatusRow{}
@@ -36,7 +36,7 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 		}
 	}
 
-	// Journal a change of standing. nth is 1 because the operation itself was this command's first entry.
+	// Journal a change of status. nth is 1 because the operation itself was this command's first entry.
 	if derived := acc.EffectiveStatus(op.Record, accredited); derived != status.Effective {
 		next.Position, status.Since = a.appendEntry(entrySpec{
 			typ: orgStatusEntries[derived], seq: status.Count, message: op.Message(), nth: 1,

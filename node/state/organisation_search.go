@@ -149,7 +149,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 }
 
 // selects reports whether an organisation matches all filters of q. status says whether its record is active or
-// deactivated. standing is its accreditation status, which q.Status filters.
+// deactivated. orgStatus is its accreditation status, which q.Status filters.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active && !q.IncludeDeactivated:

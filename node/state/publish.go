@@ -19,9 +19,9 @@ import (
 //
 // The log has one leaf for each entry of the journal, the registry's change feed. A checkpoint always ends in a seal:
 // a leaf with the root of the Merkle map, which summarises the entries of each record. A restore from a backup begins
-// a new incarnation (or epoch) of the journal. Each incarnation signs under its own log name, the origin.
+// a new timeline of the journal. Each timeline signs under its own log name, the origin.
 
-// Publication is the newest signed checkpoint in one incarnation of the journal. It must not be modified.
+// Publication is the newest signed checkpoint in one timeline of the journal. It must not be modified.
 type Publication struct {
 	proof.Checkpoint        // without Quorum
 	Key              string // note verifier key of the log's signature
@@ -36,7 +36,7 @@ type Publication struct {
 // The published seal is older than that only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
-// checkpointRow holds the bytes of the last CheckpointCommand of an incarnation.
+// checkpointRow holds the bytes of the last CheckpointCommand of a timeline.
 type checkpointRow struct {
 	_       struct{} `cbor:",toarray"`
 	Command []byte
@@ -53,15 +53,15 @@ func CheckpointProposal(key, signed string) (Proposal, error) {
 // parsePublication parses the content of a CheckpointCommand, and verifies the checkpoint's signature.
 func parsePublication(command []byte) (*Publication, error) {
 	key, signed, _ := strings.Cut(string(command), "\n")
-	checkpoint, err := openSnapshot(key, signed)
+	checkpoint, err := openCheckpoint(key, signed)
 	if err != nil {
 		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: the error must not look like a rejected command
 	}
 	return &Publication{Checkpoint: checkpoint, Key: key}, nil
 }
 
-// openSnapshot verifies a signed checkpoint with a note verifier key, and parses it.
-func openSnapshot(key, signed string) (proof.Checkpoint, error) {
+// openCheckpoint verifies a signed checkpoint with a note verifier key, and parses it.
+func openCheckpoint(key, signed string) (proof.Checkpoint, error) {
 	verifier, err := note.NewVerifier(key)
 	if err != nil {
 		return proof.Checkpoint{}, err
@@ -127,12 +127,12 @@ func (s *Store) addSealProof(p *Publication) error {
 	return nil
 }
 
-// loadPublications reads the last checkpoint of each incarnation, and rebuilds the map as of the published seal.
+// loadPublications reads the last checkpoint of each timeline, and rebuilds the map as of the published seal.
 func (s *Store) loadPublications(into *visibleState) error {
 	for _, i := range into.timelines {
 		var row checkpointRow
 		found, err := committed{s.db}.view(checkpointKey(i.Epoch), func(v []byte) error { return decodeRow(v, &row) })
-		// The checkpoint of the previous incarnation, if there was one, becomes a former checkpoint.
+		// The checkpoint of the previous timeline, if there was one, becomes a former checkpoint.
 		into.endPublication()
 		if found && err == nil {
 			into.publication, err = parsePublication(row.Command)
@@ -170,7 +170,7 @@ func (s *Store) loadPublications(into *visibleState) error {
 	return nil
 }
 
-// endPublication retires the published checkpoint when its incarnation ends. It is no longer used for proofs, because
+// endPublication retires the published checkpoint when its timeline ends. It is no longer used for proofs, because
 // readers may have seen later checkpoints that the registry has lost.
 func (cur *visibleState) endPublication() {
 	if cur.publication != nil {
@@ -179,7 +179,7 @@ func (cur *visibleState) endPublication() {
 	cur.publication = nil
 }
 
-// sealed reports whether the log ends in a seal of the present incarnation.
+// sealed reports whether the log ends in a seal of the present timeline.
 func (cur *visibleState) sealed() bool {
 	_, epoch, ok := cur.lastLeaf.Seal()
 	return ok && epoch == cur.timelines.Present().Epoch
@@ -197,10 +197,10 @@ func (l Log) Head() (size int64, root merkle.Hash) {
 	return log.Size(), log.Root()
 }
 
-// Published returns the newest checkpoint, or nil if none was published in the present incarnation.
+// Published returns the newest checkpoint, or nil if none was published in the present timeline.
 func (l Log) Published() *Publication { return l.s.visible.Load().publication }
 
-// Latest returns the newest checkpoint of any incarnation, or nil if there is none.
+// Latest returns the newest checkpoint of any timeline, or nil if there is none.
 func (l Log) Latest() (*Publication, error) {
 	if p := l.Published(); p != nil {
 		return p, nil
@@ -256,12 +256,12 @@ func (l Log) NextPublished() <-chan struct{} {
 	return l.s.notifier.published
 }
 
-// Former returns the last signed checkpoint that the registry still has of each earlier incarnation, oldest
+// Former returns the last signed checkpoint that the registry still has of each earlier timeline, oldest
 // first. The caller must not modify the list.
 func (l Log) Former() []string { return l.s.visible.Load().former }
 
 // Unpublished returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
-// origin. ok is false if the newest seal is published already, or belongs to an earlier incarnation.
+// origin. ok is false if the newest seal is published already, or belongs to an earlier timeline.
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	cur := l.s.visible.Load()
 	log := cur.trees.Log
@@ -270,8 +270,8 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 		return c, false
 	}
 
-	// The origin ends in the incarnation's number, unless the journal was certainly never restored. That is certain
-	// only if the first incarnation began with an empty journal: the first cluster version did not record restores.
+	// The origin ends in the timeline's epoch, unless the journal was certainly never restored. That is certain
+	// only if the first timeline began with an empty journal: the first cluster version did not record restores.
 	suffix := present.Epoch
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
@@ -309,7 +309,7 @@ func (l Log) ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, er
 	return p.ConsistencyProof, err
 }
 
-// Prefix is Growth together with the log's root at that size.
+// Prefix is ProveConsistency together with the log's root at that size.
 func (l Log) Prefix(size int64, c proof.Checkpoint) (proof.Prefix, error) {
 	return c.Prefix(size, trees.Tiles{Reader: l.s.db})
 }

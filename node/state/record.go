@@ -99,16 +99,16 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 	}
 
 	for _, s := range row.Stack {
-		status := registry.EffectiveOperation{Seq: s.Seq, Time: s.Time, Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
-		status.Op, err = opIDOf(s.Op)
+		op := registry.EffectiveOperation{Seq: s.Seq, Time: s.Time, Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
+		op.Op, err = opIDOf(s.Op)
 		if err != nil {
 			return nil, err
 		}
-		status.Act, err = ofCode(actCodes, s.Act)
+		op.Act, err = ofCode(actCodes, s.Act)
 		if err != nil {
 			return nil, err
 		}
-		l.Stack = append(l.Stack, status)
+		l.Stack = append(l.Stack, op)
 	}
 
 	for _, c := range row.Recent {

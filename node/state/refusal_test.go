@@ -149,13 +149,14 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	good, err := (&Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}}}).Encode()
 	must(t, err)
 
-	// Entries of a newer release: an unknown encoding and level.
+	// Entries of a newer release: an unknown encoding and cluster version.
 	newer := append([]byte{2}, good[1:]...)
-	clusterVersion, err := (&Batch{Time: fx.now, Commands: []Command{{Type: ClusterVersionCommand, Bytes: clusterVersionBytes(MaxClusterVersion + 1)}}}).Encode()
+	raise := Command{Type: ClusterVersionCommand, Bytes: clusterVersionBytes(MaxClusterVersion + 1)}
+	upgrade, err := (&Batch{Time: fx.now, Commands: []Command{raise}}).Encode()
 	must(t, err)
 
 	before := dump(t, fx.store)
-	for name, data := range map[string][]byte{"version": newer, "level": clusterVersion} {
+	for name, data := range map[string][]byte{"version": newer, "cluster version": upgrade} {
 		_, err := fx.store.ApplyBatch([]Entry{
 			{Index: fx.index + 1, Term: 1, Data: good},
 			{Index: fx.index + 2, Term: 1, Data: data},

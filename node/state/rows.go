@@ -15,7 +15,7 @@ import (
 // (journal.go).
 //
 // These structs are a stored format, and must encode identically on all nodes. Changing one needs a new row version
-// and a new level (cluster version).
+// and a new cluster version.
 
 const rowVersion = 1
 
@@ -90,7 +90,7 @@ type recentRow struct {
 	Act  uint8 // with undoneBit
 }
 
-// undoneBit in recentRow.Act marks an operation that was undone, from level 7 on.
+// undoneBit in recentRow.Act marks an operation that was undone, from cluster version 7 on.
 const undoneBit = 0x80
 
 // keyRow is a stored registry.Key.
@@ -157,7 +157,7 @@ type keptRow struct {
 	Until  registry.Millis
 }
 
-// orgStatusRow is the accreditation of an organisation, and its standing (the effective status) derived from that.
+// orgStatusRow is the accreditation of an organisation, and the effective status derived from that.
 type orgStatusRow struct {
 	_         struct{}           `cbor:",toarray"`
 	Status    registry.OrgStatus // of the statement in force; empty if there is none
@@ -166,8 +166,8 @@ type orgStatusRow struct {
 	Reason    string
 	Seq       uint64             // the operation that the last active status accredited
 	Effective registry.OrgStatus // derived from Status and the record in force
-	Since     registry.Millis    // when Standing began
-	Count     uint64             // number of journal entries about the standing
+	Since     registry.Millis    // when Effective began
+	Count     uint64             // number of journal entries about the effective status
 }
 
 // statementRow is an accepted status or acceptance, or a policy that has a journal entry.

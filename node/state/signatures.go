@@ -15,8 +15,8 @@ import (
 
 // This file verifies the signatures in the Raft entries that this node did not propose.
 //
-// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same one. It depends only on the
-// command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
+// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same one. It depends only
+// on the command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
 
 // receivedObject is the signed object of a command that this node has decoded.
 type receivedObject struct {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// fixtureBelowSignaturesVersion returns a fixture at the last level that applies a bad signature.
+// fixtureBelowSignaturesVersion returns a fixture at the last cluster version that applies a bad signature.
 func fixtureBelowSignaturesVersion(t *testing.T) *fixture {
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	t.Cleanup(func() { _ = fx.store.Close() })

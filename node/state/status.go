@@ -8,8 +8,8 @@ import (
 // This file validates and applies status statements, with which the registry's operator accredits, suspends or
 // revokes an organisation.
 //
-// An organisation's accreditation is the operator's last statement about it. Its standing is the effective status. The
-// two can differ: an accredited organisation that changes its identity is pending until it is accredited again.
+// An organisation's accreditation is the operator's last statement about it. Its effective status
+// can differ: an accredited organisation that changes its identity is pending until it is accredited again.
 
 // validateStatus validates a status statement. Accreditation.Check lists the kinds of error.
 func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {

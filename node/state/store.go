@@ -20,7 +20,7 @@ import (
 //
 //   - The journal is the change feed. The log is the Merkle tree over its entries.
 //   - A seal is a periodic journal entry at which the log is brought up to date. A checkpoint is the log's signed root.
-//   - An incarnation is a restore epoch: a restore from a backup begins a new one.
+//   - A timeline is one history of the journal, numbered by its epoch. A restore from a backup begins a new one.
 //   - Registry time is the leader's clock, as recorded in each Raft entry.
 
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
@@ -74,8 +74,8 @@ type visibleState struct {
 	passports     passportTally
 	trees         *trees.Trees // up to the last seal; below VersionWithLog, as far as FollowLog has got
 	lastLeaf      merkle.Leaf  // last leaf of the log; from the first seal on, it is always a seal
-	publication   *Publication // nil if none of the present incarnation is published
-	former        []string     // the last signed checkpoints of earlier incarnations
+	publication   *Publication // nil if none of the present timeline is published
+	former        []string     // the last signed checkpoints of earlier timelines
 }
 
 // Open opens the state in dir. If dir is empty or does not exist, it creates the state, or fails if
@@ -141,7 +141,7 @@ func (s *Store) load() error {
 	}
 
 	if cur.counters.ClusterVersion > MaxClusterVersion {
-		return &UnknownVersionError{"state level", uint64(cur.counters.ClusterVersion), MaxClusterVersion}
+		return &UnknownVersionError{"cluster version", uint64(cur.counters.ClusterVersion), MaxClusterVersion}
 	}
 	if err := checkJournalEnd(s.db, cur.counters.NextPosition); err != nil {
 		return err
@@ -302,7 +302,7 @@ func (s *Store) SetConfiguration(data []byte, index uint64) error {
 // Policy returns the policy in force, or nil if there is none yet. The caller must not modify it.
 func (s *Store) Policy() *registry.Policy { return s.visible.Load().policy }
 
-// ClusterVersion returns the level of the state, which is the cluster version.
+// ClusterVersion returns the cluster version of the state.
 func (s *Store) ClusterVersion() uint32 { return s.visible.Load().counters.ClusterVersion }
 
 // NextPosition returns the position of the next journal entry, which is also the number of entries.
@@ -334,9 +334,8 @@ func (s *Store) checkHome(id registry.ID, rec *record) error {
 	return nil
 }
 
-// SnapshotTo flushes the state and writes a snapshot of it to dir, which must not exist. The name is Pebble's; it has
-// nothing to do with the log's signed checkpoints. Open can open the snapshot. If dir is on the same file system, and
-// that has hard links, the data files are linked, and only small files are copied.
+// SnapshotTo flushes the state and writes a snapshot of it to dir, which must not exist. Open can open it. If dir is on
+// the same file system, and that has hard links, the data files are linked, and only small files are copied.
 func (s *Store) SnapshotTo(dir string) error {
 	if err := s.Flush(); err != nil {
 		return err

@@ -21,10 +21,10 @@ import (
 // maxSweep is the sweep's budget: how many rows one Raft entry may process, in addition to its commands.
 const maxSweep = 256
 
-// preservesAcceptances reports whether the level (the cluster version) is at least 2.
+// preservesAcceptances reports whether the cluster version is at least 2.
 //
-// It matters for a disclosure that has expired, and is sent again before the sweep has dropped it. From level 2 on, the
-// strand keeps its acceptances, the provider's numbered statements that it stores the strand. At level 1 the strand
+// It matters for a disclosure that has expired, and is sent again before the sweep has dropped it. From cluster version 2 on, the
+// strand keeps its acceptances, the provider's numbered statements that it stores the strand. At cluster version 1 the strand
 // loses them, and their numbers start again.
 func (a *applier) preservesAcceptances() bool { return a.counters.ClusterVersion >= 2 }
 

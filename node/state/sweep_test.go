@@ -145,8 +145,8 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	b.wantStrands(b.holder, b.strand)
 }
 
-// A registry at level 1 may have nodes of the first release, and logs of that release are replayed. So what
-// level 1 writes must never change, mistakes included. The hash is the one that the first release computes
+// A registry at cluster version 1 may have nodes of the first release, and logs of that release are replayed. So what
+// cluster version 1 writes must never change, mistakes included. The hash is the one that the first release computes
 // for these entries.
 func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	t.Parallel()
@@ -168,14 +168,14 @@ func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	}
 }
 
-// At level 1, a registry could lose the count of a strand's acceptances. After the upgrade it must not
+// At cluster version 1, a registry could lose the count of a strand's acceptances. After the upgrade it must not
 // overwrite them.
 func TestCountLostAtVersion1IsFoundAgain(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a != nil {
-		t.Fatalf("got acceptance %+v, want it lost, as level 1 has always done", a)
+		t.Fatalf("got acceptance %+v, want it lost, as cluster version 1 has always done", a)
 	}
 
 	b.sweepAll()

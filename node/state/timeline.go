@@ -13,23 +13,23 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Timeline is a restore epoch of the journal, the registry's change feed. A restore from a backup begins
-// a new incarnation, and so does a quorum recovery that may have lost entries. From Position on, the journal may then
-// differ from what readers saw before, and the new number lets them detect that.
+// Timeline is one history of the journal, the registry's change feed. A restore from a backup begins
+// a new timeline, and so does a quorum recovery that may have lost entries. From Position on, the journal may then
+// differ from what readers saw before, and the new epoch lets them detect that.
 //
-// The first incarnation begins when the level (the cluster version) is raised to 2. At level 1 there is none.
+// The first timeline begins when the cluster version is raised to 2. At version 1 there is none.
 type Timeline struct {
-	Epoch    uint64   // rises with each incarnation
+	Epoch    uint64   // rises with each timeline
 	Name     [16]byte // random
-	Position uint64   // the previous incarnation has the same journal entries before this position
-	Index    uint64   // the previous incarnation has the same Raft entries up to this index
-	Began    uint64   // Raft index of the entry that began this incarnation
+	Position uint64   // the previous timeline has the same journal entries before this position
+	Index    uint64   // the previous timeline has the same Raft entries up to this index
+	Began    uint64   // Raft index of the entry that began this timeline
 }
 
-// Timelines lists all incarnations of a journal, oldest first. It must not be modified.
+// Timelines lists all timelines of a journal, oldest first. It must not be modified.
 type Timelines []Timeline
 
-// Present returns the newest incarnation. At level 1 this is the zero Timeline, whose number is 0.
+// Present returns the newest timeline. At cluster version 1 this is the zero Timeline, whose epoch is 0.
 func (l Timelines) Present() Timeline {
 	if len(l) == 0 {
 		return Timeline{}
@@ -37,9 +37,9 @@ func (l Timelines) Present() Timeline {
 	return l[len(l)-1]
 }
 
-// Shared returns the prefix that the incarnation with this number shares with the present one: the journal entries
-// before position, and the Raft entries up to index. For the present incarnation, both are math.MaxUint64. Number 0
-// also means the present one. known is false if the journal has no incarnation with this number.
+// Shared returns the prefix that the timeline with this epoch shares with the present one: the journal entries
+// before position, and the Raft entries up to index. For the present timeline, both are math.MaxUint64. Epoch 0
+// also means the present one. known is false if the journal has no timeline with this epoch.
 func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
@@ -57,11 +57,11 @@ func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
 	return 0, 0, false
 }
 
-// Timelines returns the journal's incarnations as of the last commit.
+// Timelines returns the journal's timelines as of the last commit.
 func (s *Store) Timelines() Timelines { return s.visible.Load().timelines }
 
-// Registry returns the identity of the registry, which is the name of its first incarnation. It is the same on all
-// nodes and in all backups, and never changes. ok is false at level 1.
+// Registry returns the identity of the registry, which is the name of its first timeline. It is the same on all
+// nodes and in all backups, and never changes. ok is false at cluster version 1.
 func (s *Store) Registry() (name [16]byte, ok bool) {
 	l := s.Timelines()
 	if len(l) == 0 {
@@ -70,8 +70,8 @@ func (s *Store) Registry() (name [16]byte, ok bool) {
 	return l[0].Name, true
 }
 
-// TimelineProposal returns a proposal to begin a new incarnation, which shares the journal entries before position
-// and the Raft entries up to index with the present one. It needs level 2.
+// TimelineProposal returns a proposal to begin a new timeline, which shares the journal entries before position
+// and the Raft entries up to index with the present one. It needs cluster version 2.
 func TimelineProposal(position, index uint64) Proposal {
 	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(position), be64(index)...)}}
 }
@@ -79,7 +79,7 @@ func TimelineProposal(position, index uint64) Proposal {
 // applyTimeline applies the command of an TimelineProposal.
 func (a *applier) applyTimeline(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
-		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
+		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery has %d bytes: expected 16",
 			len(c.Bytes)))
 	}
 
@@ -96,7 +96,7 @@ func (a *applier) applyTimeline(c *Command) (Result, error) {
 	return a.beginTimeline(position, index)
 }
 
-// beginTimeline adds an incarnation. Its number is at least the current time in milliseconds, rather than a simple
+// beginTimeline adds a timeline. Its epoch is at least the current time in milliseconds, rather than a simple
 // count. So two registries that were restored from the same backup get different numbers, as does a registry that was
 // founded again.
 func (a *applier) beginTimeline(position, index uint64) (Result, error) {
@@ -113,18 +113,18 @@ func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 		i.Epoch += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
 
-	a.pending.endPublication() // the last signed root of the log belongs to the old incarnation
+	a.pending.endPublication() // the last signed root of the log belongs to the old timeline
 	a.pending.timelines = append(slices.Clip(a.pending.timelines), i)
 	return Result{Seq: i.Epoch}, a.w.setRow(timelineKey(i.Epoch), &timelineRow{
 		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})
 }
 
-// loadTimelines reads all incarnations. There are few: the first, and one for each restore or recovery.
+// loadTimelines reads all timelines. There are few: the first, and one for each restore or recovery.
 func loadTimelines(db *pebble.DB) (l Timelines, err error) {
 	prefix := keyTimeline
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
+		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries: %w", err)
 	}
 
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
@@ -134,7 +134,7 @@ func loadTimelines(db *pebble.DB) (l Timelines, err error) {
 			Name: row.Name, Position: row.Position, Index: row.Index, Began: row.Began})
 	}
 	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
-		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
+		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries: %w", err)
 	}
 	return l, nil
 }

@@ -11,23 +11,23 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An incarnation is the life of a registry between two restores. Its Position and Index say how much of the journal
-// and of the Raft log it shares with the incarnation before it.
+// A timeline is the life of a registry between two restores. Its Position and Index say how much of the journal
+// and of the Raft log it shares with the timeline before it.
 
-// A registry gets its name and its first incarnation when its level (cluster version) rises above 1. Each write then
-// reports the incarnation in which it was made.
-func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
+// A registry gets its name and its first timeline when its cluster version rises above 1. Each write then
+// reports the timeline in which it was made.
+func TestFirstTimelineBeginsAtVersion2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	fx := fixtureAtVersion1(t, openMem(t, fs), testkit.Key())
 	fx.createPassport()
 	if _, ok := fx.store.Registry(); ok || len(fx.store.Timelines()) != 0 {
-		t.Fatalf("at level 1 there is an incarnation: %+v", fx.store.Timelines())
+		t.Fatalf("at cluster version 1 there is a timeline: %+v", fx.store.Timelines())
 	}
 
 	p := newPerson(t)
 	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.Epoch != 0 {
-		t.Errorf("a write at level 1 has incarnation %d, want 0", r.Epoch)
+		t.Errorf("a write at cluster version 1 has epoch %d, want 0", r.Epoch)
 	}
 
 	fx.raiseToMaxClusterVersion()
@@ -37,32 +37,32 @@ func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 		t.Errorf("Registry() = %x, %t, want a name", name, ok)
 	}
 	if first.Epoch < uint64(fx.now) {
-		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Epoch, fx.now)
+		t.Errorf("first timeline: Epoch = %d, want at least the time, %d", first.Epoch, fx.now)
 	}
 
-	// Position is 2, because the journal had the two passports when the level rose.
+	// Position is 2, because the journal had the two passports when the cluster version rose.
 	wantFirst := Timeline{Epoch: first.Epoch, Name: name, Position: 2, Index: fx.index, Began: fx.index}
 	if first != wantFirst {
-		t.Errorf("first incarnation: got %+v, want %+v", first, wantFirst)
+		t.Errorf("first timeline: got %+v, want %+v", first, wantFirst)
 	}
 
-	// A restore to position 1 and Raft index 2 begins a second incarnation. Its number is higher, although the clock
+	// A restore to position 1 and Raft index 2 begins a second timeline. Its epoch is higher, although the clock
 	// stands still.
 	r := fx.mustSucceed(fx.submit(TimelineProposal(1, 2), nil, nil))
 	second := fx.store.Timelines().Present()
 	switch {
 	case r.Seq != second.Epoch:
-		t.Errorf("second incarnation: Seq = %v, want %v", r.Seq, second.Epoch)
+		t.Errorf("second timeline: Seq = %v, want %v", r.Seq, second.Epoch)
 	case second.Epoch <= first.Epoch:
-		t.Errorf("second incarnation: Number = %v, want more than %v", second.Epoch, first.Epoch)
+		t.Errorf("second timeline: Epoch = %v, want more than %v", second.Epoch, first.Epoch)
 	case second.Name == first.Name:
-		t.Errorf("second incarnation: Name = %v, want anything but %v", second.Name, first.Name)
+		t.Errorf("second timeline: Name = %v, want anything but %v", second.Name, first.Name)
 	case second.Position != 1:
-		t.Errorf("second incarnation: Position = %v, want 1", second.Position)
+		t.Errorf("second timeline: Position = %v, want 1", second.Position)
 	case second.Index != 2:
-		t.Errorf("second incarnation: Index = %v, want 2", second.Index)
+		t.Errorf("second timeline: Index = %v, want 2", second.Index)
 	case second.Began != fx.index:
-		t.Errorf("second incarnation: Began = %v, want %v", second.Began, fx.index)
+		t.Errorf("second timeline: Began = %v, want %v", second.Began, fx.index)
 	}
 
 	if again, _ := fx.store.Registry(); again != name {
@@ -72,13 +72,13 @@ func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 	p = newPerson(t)
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
 	if r := fx.mustApply(p, op); r.Epoch != second.Epoch {
-		t.Errorf("a write has incarnation %d, want %d", r.Epoch, second.Epoch)
+		t.Errorf("a write has epoch %d, want %d", r.Epoch, second.Epoch)
 	}
 	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.Epoch != second.Epoch {
-		t.Errorf("known write: got %+v, %v, want incarnation %d", known, err, second.Epoch)
+		t.Errorf("known write: got %+v, %v, want epoch %d", known, err, second.Epoch)
 	}
 
-	// Incarnations survive a restart, and another node derives the same ones from the log.
+	// Timelines survive a restart, and another node derives the same ones from the log.
 	fx.checkIntegrity()
 	want := dump(t, fx.store)
 	all := fx.store.Timelines()
@@ -98,7 +98,7 @@ func TestFirstIncarnationBeginsAtVersion2(t *testing.T) {
 	wantSameDump(t, "another node", dump(t, other), want)
 }
 
-// An incarnation cannot claim to share more of the journal or of the Raft log than exists.
+// A timeline cannot claim to share more of the journal or of the Raft log than exists.
 func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -115,12 +115,12 @@ func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	}
 
 	if got := len(fx.store.Timelines()); got != before {
-		t.Errorf("%d incarnations, want %d", got, before)
+		t.Errorf("%d timelines, want %d", got, before)
 	}
 }
 
-// A node at level 1 does not know the command, like a node of a release without it.
-func TestIncarnationNeedsVersion2(t *testing.T) {
+// A node at cluster version 1 does not know the command, like a node of a release without it.
+func TestTimelineNeedsVersion2(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()
@@ -134,7 +134,7 @@ func TestIncarnationNeedsVersion2(t *testing.T) {
 	}
 }
 
-// Shared returns how much of an earlier incarnation's history is still part of the present one.
+// Shared returns how much of an earlier timeline's history is still part of the present one.
 func TestSharedHistory(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
@@ -145,7 +145,7 @@ func TestSharedHistory(t *testing.T) {
 		{Epoch: 40, Position: 5, Index: 20},
 	}
 
-	// The keys are numbers of incarnations. 11 and 50 never existed.
+	// The keys are epochs. 11 and 50 never existed.
 	cases := map[uint64]struct {
 		position, index uint64
 		known           bool
@@ -166,6 +166,6 @@ func TestSharedHistory(t *testing.T) {
 	}
 
 	if position, _, known := Timelines(nil).Shared(0); position != all || !known {
-		t.Errorf("without incarnations: Shared(0) = %d, %t, want everything and true", position, known)
+		t.Errorf("without timelines: Shared(0) = %d, %t, want everything and true", position, known)
 	}
 }

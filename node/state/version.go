@@ -7,15 +7,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The level is the cluster version. It fixes every rule that determines what ApplyBatch writes, and
+// The cluster version fixes every rule that determines what ApplyBatch writes, and
 // everything that a command may contain.
 //
-// A release that changes a rule keeps the old rule for lower levels. During a rolling upgrade, old and new nodes
-// therefore write the same rows, until an operator raises the level (dcann cluster upgrade). A new registry starts at
-// the highest level that all its nodes support. DESIGN.md in this directory explains how to add a level.
+// A release that changes a rule keeps the old rule for lower versions. During a rolling upgrade, old and new nodes
+// therefore write the same rows, until an operator raises the cluster version (dcann cluster upgrade). A new registry starts at
+// the highest version that all its nodes support. DESIGN.md in this directory explains how to add one.
 const (
 	firstClusterVersion = 1
-	MaxClusterVersion   = 8 // the newest level that this release knows
+	MaxClusterVersion   = 8 // the newest cluster version that this release knows
 
 	// VersionWithLog adds the Merkle log over the journal (the change feed). Policies get journal entries. So do seals, which
 	// record the root of the Merkle map. Checkpoints, the signed roots of the log, are published.
@@ -45,7 +45,7 @@ const (
 	StatusCommand         CommandType = 2 // Bytes: the compact JWS
 	AcceptanceCommand     CommandType = 3 // Bytes: the compact JWS
 	PolicyCommand         CommandType = 4 // Bytes: the compact JWS
-	ClusterVersionCommand CommandType = 5 // Bytes: the level, 4 bytes big-endian
+	ClusterVersionCommand CommandType = 5 // Bytes: the cluster version, 4 bytes big-endian
 	TickCommand           CommandType = 6 // Bytes: none; triggers the scheduled work that is due
 
 	TimelineCommand   CommandType = 7  // marks a restore; Bytes: journal position and Raft index of the fork, 8 bytes each
@@ -86,17 +86,18 @@ var commands = []commandSpec{
 	{command: SealCommand, name: "seal", clusterVersion: VersionWithLog, apply: (*applier).applySeal},
 	{command: CheckpointCommand, name: "checkpoint", clusterVersion: VersionWithLog, apply: (*applier).applyCheckpoint},
 	{command: ZoneCommand, name: "zone version", clusterVersion: versionWithZone, apply: (*applier).applyZone},
-	bundleCommand(commandSpec{command: ForeignAcceptanceCommand, name: "acceptance from abroad", clusterVersion: versionWithFederation},
+	bundleCommand(commandSpec{command: ForeignAcceptanceCommand, name: "acceptance from abroad",
+		clusterVersion: versionWithFederation},
 		registry.ParseAcceptance, checkForeignAcceptance, (*applier).applyForeignAcceptance),
 	bundleCommand(commandSpec{command: ArrivalCommand, name: "arrival", clusterVersion: versionWithFederation},
 		registry.ParseArrival, checkArrival, (*applier).applyArrivalPage),
 	bundleCommand(commandSpec{command: DepartureCommand, name: "proof of arrival", clusterVersion: versionWithFederation},
 		registry.ParseArrival, checkDeparture, (*applier).applyDeparture),
-	{command: SuccessionCommand, name: "policy of another operator", clusterVersion: versionWithFederation, apply: (*applier).applySuccession,
-		replay: asSigned(registry.ParseSignedPolicy)},
+	{command: SuccessionCommand, name: "policy of another operator", clusterVersion: versionWithFederation,
+		apply: (*applier).applySuccession, replay: asSigned(registry.ParseSignedPolicy)},
 }
 
-// addition is a field or value that signed objects may contain only from a certain level on. An older release cannot
+// addition is a field or value that signed objects may contain only from a certain cluster version on. An older release cannot
 // parse such an object, and would stop if it were committed.
 type addition struct {
 	clusterVersion uint32
@@ -106,7 +107,7 @@ type addition struct {
 	in func(object any) bool
 }
 
-// additions lists everything added after level 1.
+// additions lists everything added after cluster version 1.
 var additions = []addition{
 	{versionWithFederation, "a transfer", func(o any) bool {
 		op, ok := o.(*registry.Operation)
@@ -126,7 +127,7 @@ func inRecord(has func(*registry.Record) bool) func(any) bool {
 	}
 }
 
-// checkAdditions rejects an object that contains an addition above the given level. The error's kind is Invalid.
+// checkAdditions rejects an object that contains an addition above the given cluster version. The error's kind is Invalid.
 //
 // Only the leader calls it. ApplyBatch does not need to: a committed object has passed this check, and a node that
 // cannot parse the object stops.
@@ -139,8 +140,8 @@ func checkAdditions(all []addition, object any, clusterVersion uint32) error {
 	return nil
 }
 
-// clusterVersionTooLow returns the error for a feature that needs a higher level than the state has. Its kind is Invalid, the
-// same kind that a release without the feature returns.
+// clusterVersionTooLow returns the error for a feature that needs a higher cluster version than the state has. Its kind is
+// Invalid, the same kind that a release without the feature returns.
 func clusterVersionTooLow(what string, needed, clusterVersion uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at cluster version %d and the feature needs version %d: "+

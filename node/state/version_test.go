@@ -17,13 +17,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The level is the cluster version: it says which commands and members all nodes understand.
+// The cluster version says which commands and members all nodes understand.
 
 // A committed command that this release cannot read stops the node, and changes nothing.
 // Other nodes have applied it, so a node that merely refused it would silently go on with another state.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
-	fx := fixtureBelowSignaturesVersion(t) // a higher level rejects the commands that lack a valid signature
+	fx := fixtureBelowSignaturesVersion(t) // a higher cluster version rejects the commands that lack a valid signature
 	person := fx.createPassport()
 
 	sign := func(typ, payload string) string {
@@ -69,8 +69,8 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 			Command{Type: PolicyCommand, Bytes: []byte(sign(registry.TypPolicy, `{"v":1,"fees":1}`))},
 			"unknown member",
 		},
-		{"a level of another length", Command{Type: ClusterVersionCommand, Bytes: []byte{1}}, "expected 4"},
-		{"an incarnation of another length", Command{Type: TimelineCommand, Bytes: []byte{1}}, "expected 16"},
+		{"a cluster version of another length", Command{Type: ClusterVersionCommand, Bytes: []byte{1}}, "expected 4"},
+		{"a timeline of another length", Command{Type: TimelineCommand, Bytes: []byte{1}}, "expected 16"},
 		{"an unknown type", Command{Type: 77}, "has no such command"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
 	}
@@ -109,11 +109,11 @@ func (fx *fixture) anyAcceptance() string {
 	return fx.signAcceptance(o, fx.createPassport(d).id, d.Digest, true).Message().Compact()
 }
 
-// An object that uses a new feature is refused until the cluster has reached the level of that feature.
+// An object that uses a new feature is refused until the cluster has reached the cluster version of that feature.
 func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 	t.Parallel()
 
-	// An invented feature that needs level 3.
+	// An invented feature that needs cluster version 3.
 	motto := []addition{{3, "record.motto", func(object any) bool {
 		op, ok := object.(*registry.Operation)
 		return ok && op.Record != nil && op.Record.Name == "onward"
@@ -135,7 +135,7 @@ func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 	for _, tt := range cases {
 		err := checkAdditions(motto, tt.object, tt.clusterVersion)
 		if (err != nil) != tt.refused {
-			t.Errorf("%T at level %d: got %v, want refused: %t", tt.object, tt.clusterVersion, err, tt.refused)
+			t.Errorf("%T at cluster version %d: got %v, want refused: %t", tt.object, tt.clusterVersion, err, tt.refused)
 		}
 		if err == nil {
 			continue
@@ -143,15 +143,17 @@ func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 
 		explains := strings.Contains(err.Error(), "record.motto") && strings.Contains(err.Error(), "dcann cluster upgrade")
 		if registry.KindOf(err) != registry.Invalid || !explains {
-			t.Errorf("%T at level %d: got %v, want invalid, naming the feature and the upgrade command", tt.object, tt.clusterVersion, err)
+			t.Errorf("%T at cluster version %d: got %v, want invalid, naming the feature and the upgrade command",
+				tt.object, tt.clusterVersion, err)
 		}
 	}
 
-	// Every real feature belongs to a level that an upgrade can reach.
+	// Every real feature belongs to a cluster version that an upgrade can reach.
 	if i := slices.IndexFunc(additions, func(a addition) bool {
 		return a.clusterVersion <= firstClusterVersion || a.clusterVersion > MaxClusterVersion
 	}); i >= 0 {
-		t.Errorf("%s belongs to level %d, want %d to MaxLevel, %d", additions[i].name, additions[i].clusterVersion, firstClusterVersion+1, MaxClusterVersion)
+		t.Errorf("%s belongs to cluster version %d, want %d to %d",
+			additions[i].name, additions[i].clusterVersion, firstClusterVersion+1, MaxClusterVersion)
 	}
 }
 
@@ -267,7 +269,7 @@ func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte
 
 // Releases that are built with different versions of Go have different Unicode
 // tables. But they must accept and write the same. So the rules have tables of their own, which belong to a
-// level.
+// cluster version.
 func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 	t.Parallel()
 	// These functions of the packages strings and bytes use Go's Unicode tables.

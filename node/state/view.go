@@ -81,12 +81,12 @@ type StrandView struct {
 	Endpoints  []registry.Endpoint       // of the provider; shared, must not be modified; see Strand.Endpoint
 }
 
-// OrganisationView has an organisation's current standing (its accreditation status), and its Record at the version of
+// OrganisationView has an organisation's current effective status, and its Record at the version of
 // the view.
 type OrganisationView struct {
 	OrgStatus registry.OrgStatus
 	Epoch     uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
-	Since     registry.Millis // when Standing began
+	Since     registry.Millis // when OrgStatus began
 	Reason    string
 	Record    *registry.Record
 }

@@ -24,7 +24,7 @@ type zoneRow struct {
 
 // ZoneProposal returns a proposal to log a version of the root zone, which the leader must have verified.
 // The error's kind is Conflict if the version is not above the last logged one, and Invalid if the cluster version
-// (the level) is too low.
+// is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	if clusterVersion := s.ClusterVersion(); clusterVersion < versionWithZone {
 		return Proposal{}, clusterVersionTooLow("a version of the root zone", versionWithZone, clusterVersion)

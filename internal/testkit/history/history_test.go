@@ -68,7 +68,9 @@ func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event
 
 // saw is a read that showed operation n, or "not found" if n is 0.
 func saw(client, call, ret, n int, consistency wire.Consistency) Event {
-	e := Event{Client: client, Node: "n3", Call: ms(call), Return: ms(ret), Action: Read, Level: consistency, Outcome: OK, Head: opID(n)}
+	e := Event{
+		Client: client, Node: "n3", Call: ms(call), Return: ms(ret), Action: Read, Level: consistency, Outcome: OK, Head: opID(n),
+	}
 	if n == 0 {
 		e.Outcome = Refused
 		e.Refusal = registry.NotFound

@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// busyScene has no sick node. The nodes take all writes that they can, beside two busy loops for each processor.
+// busyScene has no unhealthy node. The nodes take all writes that they can, beside two busy loops for each processor.
 const busyScene = "busy"
 
-const needlessHandover history.Fault = "handover without a sickness"
+const needlessHandover history.Fault = "handover without a health fault"
 
 // playBusy expects that no leader gives up for its fitness.
 func (t *trial) playBusy(ctx context.Context) error {

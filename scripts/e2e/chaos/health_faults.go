@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
-// This file plays -sick: one lasting fault after the other. A sick node must stop only itself, so the fault is healed
+// This file plays -sick: one lasting fault after the other. An unhealthy node must stop only itself, so the fault is healed
 // only after the registry has acknowledged a write and proved it. The pauses depend on the machine: they are printed,
 // and not judged.
 
 // unhealthyPatience only ends a hang.
 const unhealthyPatience = 2 * time.Minute
 
-// scene is a sickness of the leader or of a follower, or the scene named busyScene.
+// scene is a health fault of the leader or of a follower, or the scene named busyScene.
 type scene struct {
 	name string
 	nemesis.HealthFault
@@ -113,7 +113,7 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	return p, heal()
 }
 
-// goesOn returns nil if another node leads, and the registry writes and proves after the sickness has lasted for -hold.
+// goesOn returns nil if another node leads, and the registry writes and proves after the health fault has lasted for -hold.
 func (t *trial) goesOn(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
 	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a fit node leads", func() bool {

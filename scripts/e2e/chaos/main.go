@@ -49,7 +49,7 @@ registry did anything wrong, or if too little was tried to tell.
 
 Kinds of faults: %s.
 
-Sicknesses: %s.
+Health faults: %s.
 Each strikes the leader and then a follower; NAME/leader or NAME/follower plays one of the two. It is
 healed only after the registry has made and proved a write. In the scene busy, healthy nodes work
 under full load beside busy loops, and no leader may hand over for its fitness.
@@ -124,7 +124,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.Float64Var(&o.rate, "rate", 400, "calls of all clients a second")
 	f.IntVar(&o.desks, "desks", 32, "passports that are worked on at a time, each by three clients")
 	f.StringVar(&kinds, "faults", "", "kinds of faults, by commas, with - for spaces; all that are possible if empty")
-	f.StringVar(&unhealthy, "sick", "", "play these sicknesses, by commas, or all, in place of -d and -faults; needs -netns")
+	f.StringVar(&unhealthy, "sick", "", "play these health faults, by commas, or all, in place of -d and -faults; needs -netns")
 	f.DurationVar(&o.hold, "hold", 20*time.Second, "how long each scene of -sick lasts at least")
 	f.BoolVar(&o.goOn, "go-on", false, "go on after the first violation")
 	f.IntVar(&o.minWrites, "min-writes", -1, "acknowledged writes below which the run proves nothing; -1: five for each second")

@@ -169,7 +169,8 @@ func (t *trial) torment(ctx context.Context) error {
 	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
 		well, cancel := context.WithTimeout(ctx, endPatience)
 		if unhealthy := t.fleet.Well(well); unhealthy != nil && ctx.Err() == nil {
-			t.court.add(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after everything was repaired: %v", endPatience, unhealthy)})
+			detail := fmt.Sprintf("%v after everything was repaired: %v", endPatience, unhealthy)
+			t.court.add(history.Violation{Kind: history.NoRecovery, Detail: detail})
 		}
 		cancel()
 	}

@@ -145,7 +145,7 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
 		// An outage can begin between the proof of a changed passport and that of its provider. An arrival is a
-		// change without a new operation: the donor shows the transfer until it closes the passport.
+		// change without a new operation: the source shows the transfer until it closes the passport.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)

@@ -140,7 +140,7 @@ func (n *network) move(p *person, to *country) {
 		closing, err := wallet.FetchClosing(nil,
 			func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.ctx, p.id, q, true) })
 		if err == nil && closing.Bundle.Record.To == "" {
-			err = errors.New("the donor has not closed it")
+			err = errors.New("the source has not closed it")
 		}
 		if err == nil {
 			arrival = rogue.Must(closing.Arrival(p.key, p.home.code, time.Now()))

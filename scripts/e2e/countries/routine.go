@@ -144,9 +144,9 @@ func (a *attack) restore(c *country) {
 	a.shows(loser.id, string(lost.Name))
 }
 
-// epochAfter waits until a country shows an incarnation whose number is above earlier, and returns that number.
+// epochAfter waits until a country shows a timeline whose epoch is above earlier, and returns that epoch.
 func (a *attack) epochAfter(c *country, earlier uint64) (epoch uint64) {
-	a.until("the next incarnation of "+string(c.code), func() error {
+	a.until("the next timeline of "+string(c.code), func() error {
 		who, err := c.client.Registry(a.ctx)
 		if err != nil {
 			return err

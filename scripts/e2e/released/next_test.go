@@ -22,9 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nextRelease builds a made-up future release, with one more cluster version (level) and two new fields of a record. It
-// refuses
-// Motto until the cluster has that level. Forgotten lacks that guard, as if its authors had forgotten it.
+// nextRelease builds a made-up future release, with one more cluster version and two new fields of a record. It
+// refuses Motto until the cluster has that version. Forgotten lacks that guard, as if its authors had forgotten it.
 func nextRelease(t *testing.T) (program string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -114,7 +113,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	s := newSite(t)
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.Serve(node) // founders of one release begin at its level
+		s.Serve(node) // founders of one release begin at its cluster version
 	}
 
 	s.AwaitHealthy(urls)
@@ -128,7 +127,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 	s.Await(func() error { return s.EnsureLeader("n1") })
 
-	// A field that is tied to the next level is refused by every node.
+	// A field that is tied to the next cluster version is refused by every node.
 	motto := newCreateOpWith(t, "Motto")
 	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at cluster version %d and the feature needs version %d",
@@ -139,7 +138,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 
 	for i, want := range tests {
 		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), want) {
-			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, want)
+			t.Errorf("a member of the next cluster version, at n%d: %v: expected to be refused with %q", i+1, err, want)
 		}
 	}
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
@@ -167,9 +166,11 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	// After its upgrade, n3 catches up.
 	s.Program = next
 	s.Serve("xa/n3")
-	s.Await(testkit.Condition("n1 hears that all know the next level", func() bool {
+	s.Await(testkit.Condition("n1 hears that all know the next cluster version", func() bool {
 		o, _ := s.Overview()
-		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion != state.MaxClusterVersion+1 })
+		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
+			return n.MaxClusterVersion != state.MaxClusterVersion+1
+		})
 	}))
 
 	s.Run("cluster upgrade --admin unix:xa/n1/data/admin.sock")

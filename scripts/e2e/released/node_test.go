@@ -73,7 +73,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 	}
 
-	for _, program := range []string{s.old, s.current} { // until the level rises, a node can go back
+	for _, program := range []string{s.old, s.current} { // until the cluster version rises, a node can go back
 		s.Program = program
 		s.StopServer("xa/n3", syscall.SIGTERM)
 		s.Serve("xa/n3")
@@ -138,13 +138,15 @@ func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 	s.Run("resolve --registry %s %s", urls[2], strings.Join(w.stop(), " "))
 }
 
-// raiseClusterVersion raises the cluster version to the newest. It repeats the command until the leader has heard from each member.
+// raiseClusterVersion raises the cluster version to the newest. It repeats the command until the leader has heard from each
+// member.
 func (s *site) raiseClusterVersion() {
 	s.T.Helper()
 	s.Await(func() error {
 		out, refusal := s.Try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
 		if o, err := s.Overview(); err != nil || o.ClusterVersion != state.MaxClusterVersion {
-			return fmt.Errorf("level %d, %v: expected %d; upgrade said: %s %v", o.ClusterVersion, err, state.MaxClusterVersion, out, refusal)
+			return fmt.Errorf("cluster version %d, %v: expected %d; upgrade said: %s %v",
+				o.ClusterVersion, err, state.MaxClusterVersion, out, refusal)
 		}
 		return refusal
 	})

@@ -118,7 +118,7 @@ func openRegistry(s *site) {
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
 	}
 	s.restart(url, syscall.SIGKILL)
-	s.ExpectPreserved("at the newest level:", answers, s.answers(url, r))
+	s.ExpectPreserved("at the newest cluster version:", answers, s.answers(url, r))
 	s.expectHistoriesVerify("xa")
 	s.expectRegistryWorks(r)
 	s.openWallets()

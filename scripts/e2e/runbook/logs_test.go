@@ -36,7 +36,7 @@ func TestJoinAndRemovalLogNoWarning(t *testing.T) {
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
 		s.Serve(node)
-		awaitLog(s, node, "waiting to begin")
+		awaitLog(s, node, "waiting to start")
 	}
 	for node := range s.Running {
 		awaitLog(s, node, "msg=ready")

@@ -31,13 +31,13 @@ type WatchedRaft interface {
 }
 
 // ScrubRecord durably stores how far scrubbing has come: the Raft index of the last erasure of personal data whose bytes were
-// removed from this node's files. begin.Data implements it.
+// removed from this node's files. startup.Data implements it.
 type ScrubRecord interface {
 	Scrubbed() uint64
 	NoteScrubbed(index uint64) error
 }
 
-// Caller calls the other nodes. begin.Others implements it.
+// Caller calls the other nodes. startup.Others implements it.
 type Caller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool
@@ -55,7 +55,7 @@ type Leader interface {
 // LeaderFinder also helps a request to find the leader, if that is another node.
 type LeaderFinder interface {
 	Leader
-	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
+	// RetryUntilLeader repeats try for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 	// Explain replaces an unspecific error by its cause, if this node knows one.
 	Explain(err error) error

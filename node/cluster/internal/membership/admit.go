@@ -62,7 +62,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 
 	var hello startup.HelloReply
 	err := c.Others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
-	if err != nil || !hello.HasRun || hello.Process == process { // Begun: the node has data
+	if err != nil || !hello.HasRun || hello.Process == process {
 		return nil // the node is down, has no data, or is the process that asks
 	}
 

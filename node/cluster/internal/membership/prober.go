@@ -20,7 +20,7 @@ type Prober struct {
 	Raft           Raft
 	Links          peerrpc.Links // nil on a standalone node
 	Hello          startup.Greeting
-	ClusterVersion func() uint32 // returns the registry's level (cluster version)
+	ClusterVersion func() uint32 // returns the registry's cluster version
 	RecoveryRecord func() (*startup.RecoveryRecord, error)
 }
 

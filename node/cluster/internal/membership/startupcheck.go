@@ -154,7 +154,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer)
 	voters := ownVoters
 	latest := ownIndex
 	for _, answer := range answers {
-		// Begun says that the node has data, and Changed is the index of its latest committed configuration.
+		// HasRun says that the node has data, and Changed is the index of its latest committed configuration.
 		if answer.Err != nil || !answer.Hello.HasRun || answer.Hello.Changed <= latest {
 			continue
 		}

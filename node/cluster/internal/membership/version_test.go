@@ -12,46 +12,49 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The level is the version of the state's format. It may be raised only if every member, even a nonvoter, has recently
+// The cluster version may be raised only if every member, even a nonvoter, has recently
 // reported that it supports the new one. For state.VersionWithLog, each node must also have nearly built its Merkle log: at
 // most maxUnlogged writes may be missing from it.
-func TestCheckVersion(t *testing.T) {
+func TestCheckClusterVersion(t *testing.T) {
 	t.Parallel()
-	const clusterVersion = state.VersionWithLog
+	const version = state.VersionWithLog
 	now := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "leader"}, {ID: "other", Suffrage: raft.Nonvoter}}}
 
-	// reported returns the other member's report: its highest level, its missing writes, and the report's age.
+	// reported returns the other member's report: its highest cluster version, its missing writes, and the report's age.
 	reported := func(maxClusterVersion uint32, unlogged uint64, age time.Duration) map[string]report.Received {
 		r := report.Report{MaxClusterVersion: maxClusterVersion, Unlogged: unlogged}
 		return map[string]report.Received{"other": {Report: r, At: now.Add(-age)}}
 	}
 
 	for _, tt := range []struct {
-		name           string
-		clusterVersion uint32
-		ownUnlogged    uint64
-		reports        map[string]report.Received
-		want           error
+		name        string
+		version     uint32
+		ownUnlogged uint64
+		reports     map[string]report.Received
+		want        error
 	}{
 		{
-			name:           "at every limit",
-			clusterVersion: clusterVersion, ownUnlogged: maxUnlogged, reports: reported(clusterVersion, maxUnlogged, report.MaxAge), want: nil,
+			name:    "at every limit",
+			version: version, ownUnlogged: maxUnlogged, reports: reported(version, maxUnlogged, report.MaxAge), want: nil,
 		},
-		{name: "no report", clusterVersion: clusterVersion, want: registry.Conflict},
-		{name: "an old report", clusterVersion: clusterVersion, reports: reported(clusterVersion, 0, report.MaxAge+1), want: registry.Conflict},
-		{name: "an older release", clusterVersion: clusterVersion, reports: reported(clusterVersion-1, 0, 0), want: registry.Conflict},
+		{name: "no report", version: version, want: registry.Conflict},
+		{name: "an old report", version: version, reports: reported(version, 0, report.MaxAge+1), want: registry.Conflict},
+		{name: "an older release", version: version, reports: reported(version-1, 0, 0), want: registry.Conflict},
 		{
-			name:           "the leader is building its log",
-			clusterVersion: clusterVersion, ownUnlogged: maxUnlogged + 1, reports: reported(clusterVersion, 0, 0), want: registry.Unavailable,
+			name:    "the leader is building its log",
+			version: version, ownUnlogged: maxUnlogged + 1, reports: reported(version, 0, 0), want: registry.Unavailable,
 		},
-		{name: "the member is building its log", clusterVersion: clusterVersion, reports: reported(clusterVersion, maxUnlogged+1, 0), want: registry.Unavailable},
 		{
-			name:           "a level without the log",
-			clusterVersion: clusterVersion - 1, ownUnlogged: maxUnlogged + 1, reports: reported(clusterVersion, maxUnlogged+1, 0), want: nil,
+			name:    "the member is building its log",
+			version: version, reports: reported(version, maxUnlogged+1, 0), want: registry.Unavailable,
+		},
+		{
+			name:    "a cluster version without the log",
+			version: version - 1, ownUnlogged: maxUnlogged + 1, reports: reported(version, maxUnlogged+1, 0), want: nil,
 		},
 	} {
-		if err := CheckClusterVersion(tt.clusterVersion, "leader", tt.ownUnlogged, members, tt.reports, now); !errors.Is(err, tt.want) {
+		if err := CheckClusterVersion(tt.version, "leader", tt.ownUnlogged, members, tt.reports, now); !errors.Is(err, tt.want) {
 			t.Errorf("%s: got %v, want %v", tt.name, err, tt.want)
 		}
 	}

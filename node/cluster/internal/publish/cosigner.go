@@ -36,7 +36,7 @@ const (
 // WitnessFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
 type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 
-// Cosigner gets checkpoints cosigned by the external witnesses. Package notary speaks the witness protocol; Cosigner decides
+// Cosigner gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol; Cosigner decides
 // when to ask, and how long to wait.
 //
 // Only the Sealer's goroutine uses a Cosigner. The exceptions are Unwitnessed and Failure, which any goroutine may call.

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// testNode is node "a", the leader of the voters a, b and c. Its state and notary are real. It stands in for Raft and for the
+// testNode is node "a", the leader of the voters a, b and c. Its state and log signer are real. It stands in for Raft and for the
 // other voters itself, so that a test can produce replies and races that a real cluster seldom shows.
 type testNode struct {
 	*Publisher
@@ -40,7 +40,7 @@ func newTestNode(t *testing.T) *testNode {
 	return n
 }
 
-// newEmptyNode returns a leader with an empty journal, at a level without seals.
+// newEmptyNode returns a leader with an empty journal, at a cluster version without seals.
 func newEmptyNode(t *testing.T) *testNode {
 	store, err := state.Open(t.TempDir(), state.Options{CacheBytes: 1 << 20})
 	noError(t, err)
@@ -140,7 +140,7 @@ func (n *testNode) apply(proposal state.Proposal) uint64 {
 // publishNext tries to publish the latest seal.
 func (n *testNode) publishNext() error { return n.signAndPropose(n.t.Context(), n.term, n.next) }
 
-// wantSigned checks whether the notary has signed the latest seal.
+// wantSigned checks whether the log signer has signed the latest seal.
 func (n *testNode) wantSigned(want bool) {
 	n.t.Helper()
 	if got := n.LogSigner.Signed(n.next.Epoch) == n.next.Size; got != want {

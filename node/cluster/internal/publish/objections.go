@@ -20,7 +20,7 @@ import (
 // Objections are stored on disk, and shared among the voters. The type is safe for concurrent use.
 type Objections struct {
 	LogSigner *logsigner.Signer     // nil if this node has no checkpoint key
-	Store     *logsigner.Objections // nil if Notary is nil
+	Store     *logsigner.Objections // nil if LogSigner is nil
 	State     *state.Store
 	Leader    Leader
 

@@ -110,7 +110,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	return err
 }
 
-// sign returns the signed text of the checkpoint, if this node still leads. The notary records with the signature under which
+// sign returns the signed text of the checkpoint, if this node still leads. The log signer records with the signature under which
 // Raft configuration it was made, for later leaders (largestsigned.go).
 func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	p.signing.Store(true)

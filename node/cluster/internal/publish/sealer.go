@@ -24,7 +24,7 @@ const idleInterval = time.Second
 
 // Sealer seals the journal while this node leads, and has each seal published.
 //
-// Seals need a minimum level (cluster version). Below that level, every node backfills instead: it builds the log from its
+// Seals need a minimum cluster version. Below it, every node backfills instead: it builds the log from its
 // journal locally, in the background. So the first seal after an upgrade has little to add, and does not block writes for long.
 type Sealer struct {
 	Zone        ZoneFunc // nil if the node follows no root zone

@@ -23,7 +23,7 @@ var errNoKey = errors.New("this node has no checkpoint-key: " +
 	"give it the same 'checkpoint-key' and 'log-host' settings as the other voters")
 
 // Signer signs checkpoints with this node's key. A checkpoint is the size and root hash of the registry's Merkle log, and its
-// origin is the name of that log, HOST/NAME. The notary holds the key, and remembers on disk what it has signed last.
+// origin is the name of that log, HOST/NAME. The log signer holds the key, and remembers on disk what it has signed last.
 //
 // Signer is also the health check for signing. Followers probe their key with test signatures, so that a node which cannot sign
 // is not made leader.
@@ -61,7 +61,7 @@ func (s *Signer) Fault() error {
 // Slow reports whether signing is slow now, even if that is not a fault yet.
 func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
 
-// sign returns the signed text of a checkpoint. configIndex is the index of the current Raft configuration, which the notary
+// sign returns the signed text of a checkpoint. configIndex is the index of the current Raft configuration, which the log signer
 // records with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
 	note, err := s.timedLogSigner().SignAmong(checkpoint, s.State.Log(), configIndex)
@@ -69,7 +69,7 @@ func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, 
 	return note, err
 }
 
-// timedLogSigner returns a copy of the notary whose signatures are measured in s.latency.
+// timedLogSigner returns a copy of the log signer whose signatures are measured in s.latency.
 func (s *Signer) timedLogSigner() *logsigner.Signer {
 	timed := *s.LogSigner
 	timed.Key = timedKey{Signer: s.LogSigner.Key, latency: &s.latency}
@@ -120,7 +120,7 @@ func (s *Signer) probe(isLeader bool) {
 
 // signAgain goes through all steps of signing, for a checkpoint that is published already.
 //
-// It passes the notary the configuration index of the previous signature, not the current one. A later leader would take the
+// It passes the log signer the configuration index of the previous signature, not the current one. A later leader would take the
 // current index as proof that a leader has signed under the current configuration (largestsigned.go), and this node does not lead.
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64

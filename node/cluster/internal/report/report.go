@@ -18,11 +18,11 @@ const (
 	// Interval is how often a node reports to its leader.
 	Interval = 200 * time.Millisecond
 
-	// MaxAge is how long the leader relies on the clock and the supported level that a report states.
+	// MaxAge is how long the leader relies on the clock and the supported cluster version that a report states.
 	MaxAge = 3 * time.Second
 )
 
-// Report is the status of one node. It is the request of calls.MethodFollow, so the CBOR keys are a wire format.
+// Report is the status of one node. It is the request of peerrpc.MethodFollow, so the CBOR keys are a wire format.
 type Report struct {
 	Term              uint64          `cbor:"1,keyasint"`
 	Applied           uint64          `cbor:"2,keyasint"`
@@ -30,10 +30,10 @@ type Report struct {
 	Last              uint64          `cbor:"4,keyasint"` // index of the last entry, in the log or in the state
 	LastTerm          uint64          `cbor:"5,keyasint"` // term of that entry
 	Clock             registry.Millis `cbor:"6,keyasint"` // the node's wall clock
-	MaxClusterVersion uint32          `cbor:"7,keyasint"` // the highest level (cluster version) that its release supports
+	MaxClusterVersion uint32          `cbor:"7,keyasint"` // the highest cluster version that its release supports
 	Version           string          `cbor:"8,keyasint"`
 	Replica           bool            `cbor:"9,keyasint"`
-	Reach             startup.Reach   `cbor:"10,keyasint"`           // the last entry that it has applied, to detect a later rollback
+	Reach             startup.Reach   `cbor:"10,keyasint"`           // its last applied entry, to detect a later rollback
 	Process           uint64          `cbor:"11,keyasint"`           // an ID of its process, to detect two that use one node name
 	ClockWarning      string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
 	Unlogged          uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log

@@ -12,7 +12,8 @@ import (
 )
 
 // AcceptsSender reports whether Raft may read what the named node has sent. Raft itself follows any sender of a later term, and
-// the sender's name in a message is only a claim. So the network asks this, with the name from the certificate (calls.RaftGuard).
+// the sender's name in a message is only a claim. So the network asks this, with the name from the certificate
+// (peerrpc.RaftGuard).
 //
 // It waits until this node takes part in Raft. By then the others have told it which voters joined while it was down.
 func (f *Filter) AcceptsSender(name string) bool {

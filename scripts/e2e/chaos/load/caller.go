@@ -88,7 +88,9 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 }
 
 // read asks for a record, and records the call in e.
-func (c *caller) read(ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.Event) error {
+func (c *caller) read(
+	ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.Event,
+) error {
 	e.Action = history.Read
 	e.Level = consistency
 	e.MinIndex = minIndex
@@ -173,7 +175,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 
 	returned := c.now()
 	if index, err := wire.ParseCursor(res.Header.Get(wire.HeaderIndex)); err == nil {
-		e.Index = index.Number() // nothing is restored here, so there is only one incarnation
+		e.Index = index.Number() // nothing is restored here, so there is only one timeline
 	}
 	e.Staleness = staleness(res.Header.Get(wire.HeaderStaleness))
 	if res.StatusCode/100 == 2 {

@@ -18,7 +18,7 @@ type HealthFault struct {
 	Begin   func(context.Context, Patient) (heal func() error, _ error)
 }
 
-// Patient is the voter that falls sick.
+// Patient is the voter that gets the fault.
 type Patient struct {
 	*fleet.Node
 	Fleet *fleet.Fleet

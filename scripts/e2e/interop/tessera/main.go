@@ -3,7 +3,7 @@
 //	tessera URL KEY [EARLIER]
 //
 // KEY is the log's verifier key, and EARLIER the text of an earlier checkpoint. The command checks the
-// signature, all tiles and entries, the inclusion of each entry, and the growth since EARLIER. It prints the
+// signature, all tiles and entries, the inclusion of each entry, and the consistency with EARLIER. It prints the
 // checkpoint.
 //
 //	tessera append DIR PRIVATE-KEY POLICY

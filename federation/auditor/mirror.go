@@ -68,27 +68,27 @@ type step struct {
 // extend stores and validates the next leaves. p is the size and root that the log must have with these leaves; the caller
 // has proved that the target begins with p. policies are the registry's policy entries, which set parameters of the rules.
 // If the leaves seem to break a rule, the error is errSuspected.
-func (l *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
-	log, _ := l.log.Append(leaves...)
+func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
+	log, _ := m.log.Append(leaves...)
 	if log.Root() != p.Root {
-		return errNotServed(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
+		return errNotServed(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", m.log.Size(), p.Size))
 	}
 
 	// Store the leaves before validating them: the evidence of a broken rule includes them.
-	if err := writeLeaves(l.file, l.log.Size(), leaves); err != nil {
+	if err := writeLeaves(m.file, m.log.Size(), leaves); err != nil {
 		return err
 	}
-	if err := l.file.Sync(); err != nil {
+	if err := m.file.Sync(); err != nil {
 		return err
 	}
 
-	l.rules.Learn(policies)
+	m.rules.Learn(policies)
 	for some := range slices.Chunk(leaves, stepLeaves) {
-		if err := l.validate(some, p); err != nil {
+		if err := m.validate(some, p); err != nil {
 			return err
 		}
-		if ctx.Err() != nil && l.log.Size() < p.Size {
-			return errBusy(*l.status.progress.Load())
+		if ctx.Err() != nil && m.log.Size() < p.Size {
+			return errBusy(*m.status.progress.Load())
 		}
 	}
 	return nil
@@ -96,45 +96,45 @@ func (l *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefi
 
 // validate checks the next stored leaves against all rules, and records them as audited. They are part of p, a prefix of the
 // target. A first violation becomes a suspicion, and the same under a suspicion becomes an *audit.MisbehaviourError.
-func (l *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
-	s, err := l.replay(leaves, true)
-	if err == nil && s.log.Size() == l.target.Size {
+func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
+	s, err := m.replay(leaves, true)
+	if err == nil && s.log.Size() == m.target.Size {
 		if endErr := s.rules.End(); endErr != nil {
 			err = violation{endErr}
 		}
 	}
 
 	if errors.Is(err, audit.ErrUnknownType) { // this release is too old for the leaf, which is not the log's fault
-		l.failed = err
+		m.failed = err
 		return err
 	}
 	if broken, ok := errors.AsType[violation](err); ok {
-		return l.accuse(broken, s.rules, p)
+		return m.accuse(broken, s.rules, p)
 	}
 	if err != nil {
 		return err
 	}
 
-	if err := l.setAudited(s.log); err != nil {
+	if err := m.setAudited(s.log); err != nil {
 		return err
 	}
-	if err := l.commit(s); err != nil {
-		l.loaded = false // the state is behind the audited leaves
+	if err := m.commit(s); err != nil {
+		m.loaded = false // the state is behind the audited leaves
 		return err
 	}
 	return nil
 }
 
 // replay applies leaves to a copy of the state. Without checkRoots it skips the roots in their seals, which take most of the time.
-func (l *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
+func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
 	var subjects []merkle.Key
 	for _, leaf := range leaves {
 		if leaf.Type() != merkle.TypeSeal {
 			subjects = append(subjects, leaf.Subject())
 		}
 	}
-	s.rules = l.rules
-	s.update, err = l.state.Begin(subjects)
+	s.rules = m.rules
+	s.update, err = m.state.Begin(subjects)
 	if err != nil {
 		return s, err
 	}
@@ -159,52 +159,52 @@ func (l *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 		}
 	}
 
-	s.log, s.pieces = l.log.Append(leaves...)
+	s.log, s.pieces = m.log.Append(leaves...)
 	_, err = s.update.Root() // checks the rows on which the last leaves have passed
 	return s, err
 }
 
 // setAudited durably records that the leaves of log are valid.
-func (l *mirror) setAudited(log merkle.Log) error {
-	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), l.target.Note)
-	if err := vfsutil.ReplaceOn(l.fs, l.dir.File(auditedFile), text); err != nil {
+func (m *mirror) setAudited(log merkle.Log) error {
+	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), m.target.Note)
+	if err := vfsutil.ReplaceOn(m.fs, m.dir.File(auditedFile), text); err != nil {
 		return err
 	}
-	l.audited = proof.Prefix{Size: log.Size(), Root: log.Root()}
+	m.audited = proof.Prefix{Size: log.Size(), Root: log.Root()}
 	return nil
 }
 
 // commit stores a step in the state.
-func (l *mirror) commit(s step) error {
+func (m *mirror) commit(s step) error {
 	head := auditstore.Head{Position: s.rules.Position(), LogRoot: s.log.Root()}
-	if l.suspicion != nil {
-		head.Purpose = l.suspicion.id()
+	if m.suspicion != nil {
+		head.Purpose = m.suspicion.id()
 	}
-	if err := l.state.Commit(s.update, head, s.pieces); err != nil {
+	if err := m.state.Commit(s.update, head, s.pieces); err != nil {
 		return err
 	}
 
-	l.log = s.log
-	l.rules = s.rules
-	l.publishProgress()
+	m.log = s.log
+	m.rules = s.rules
+	m.publishProgress()
 	return nil
 }
 
-func (l *mirror) setActivity(a Activity) {
-	l.activity = a
-	l.publishProgress()
+func (m *mirror) setActivity(a Activity) {
+	m.activity = a
+	m.publishProgress()
 }
 
 // publishProgress updates the result of Auditor.Progress.
-func (l *mirror) publishProgress() {
-	head := l.state.Head()
-	l.status.progress.Store(&Progress{
-		Origin:    l.target.Origin,
-		Audited:   min(head.Size, l.audited.Size),
-		Size:      l.target.Size,
+func (m *mirror) publishProgress() {
+	head := m.state.Head()
+	m.status.progress.Store(&Progress{
+		Origin:    m.target.Origin,
+		Audited:   min(head.Size, m.audited.Size),
+		Size:      m.target.Size,
 		Subjects:  int(head.Subjects),
 		Time:      wire.Time(head.Last.Time()),
-		Activity:  l.activity,
-		Rechecked: l.rechecked,
+		Activity:  m.activity,
+		Rechecked: m.rechecked,
 	})
 }

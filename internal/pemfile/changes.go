@@ -26,7 +26,7 @@ type stamp struct {
 
 // Changed reports whether the contents or the mode of one of the files have changed since the last call. The
 // first call returns true. If a file cannot be read, Changed returns an error and remembers nothing.
-func (s *ChangeDetector) Changed(files ...string) (bool, error) {
+func (d *ChangeDetector) Changed(files ...string) (bool, error) {
 	now := make(ChangeDetector, len(files))
 	for i, path := range files {
 		var err error
@@ -34,8 +34,8 @@ func (s *ChangeDetector) Changed(files ...string) (bool, error) {
 			return false, err
 		}
 	}
-	changed := !slices.Equal(*s, now)
-	*s = now
+	changed := !slices.Equal(*d, now)
+	*d = now
 	return changed, nil
 }
 

@@ -10,7 +10,7 @@ func (c Cause) Attach(err error) error {
 	if c == "" || err == nil {
 		return err
 	}
-	return &marked{err: err, cause: c.Or(Of(err))}
+	return &withCause{err: err, cause: c.Or(Of(err))}
 }
 
 // Errorf is like fmt.Errorf, and attaches the cause of its arguments: see Among.
@@ -18,14 +18,14 @@ func Errorf(format string, args ...any) error {
 	return Among(args...).Attach(fmt.Errorf(format, args...))
 }
 
-type marked struct {
+type withCause struct {
 	err   error
 	cause Cause
 }
 
-func (m *marked) Error() string      { return m.err.Error() }
-func (m *marked) Unwrap() error      { return m.err }
-func (m *marked) As(target any) bool { return As(m.cause, target) }
+func (w *withCause) Error() string      { return w.err.Error() }
+func (w *withCause) Unwrap() error      { return w.err }
+func (w *withCause) As(target any) bool { return As(w.cause, target) }
 
 // As implements the method As for an error type that holds a cause in the field held, which may be nil. It lets errors.As find
 // that Cause, and nothing else.

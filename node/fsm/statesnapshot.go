@@ -35,8 +35,8 @@ func (s *sentSnapshot) Close() error {
 	return s.StateSnapshot.Close()
 }
 
-// StateSnapshot is a point-in-time snapshot of the state, readable as an archive. It is named after the Pebble checkpoint
-// that backs it, and is unrelated to the signed checkpoints of the transparency log. Not safe for concurrent use.
+// StateSnapshot is a point-in-time snapshot of the state, readable as an archive. A Pebble checkpoint backs it.
+// Not safe for concurrent use.
 type StateSnapshot struct {
 	*archive.Source
 	io.Reader
@@ -44,7 +44,7 @@ type StateSnapshot struct {
 }
 
 // Close removes the snapshot from the disk.
-func (c *StateSnapshot) Close() error { return c.cleanup() }
+func (s *StateSnapshot) Close() error { return s.cleanup() }
 
 // OpenStateSnapshot takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it
 // costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenStateSnapshot removes
@@ -58,8 +58,8 @@ func OpenStateSnapshot(st *state.Store, d *Dir, h archive.Header, check func(*st
 	})
 }
 
-// OpenStateSnapshotContext is like OpenStateSnapshot. check must not be nil. Its context ends with ctx, or when the snapshot expires
-// (Dir.ExpireSnapshots).
+// OpenStateSnapshotContext is like OpenStateSnapshot. check must not be nil. Its context ends with ctx, or when the snapshot
+// expires (Dir.ExpireSnapshots).
 func OpenStateSnapshotContext(
 	ctx context.Context, st *state.Store, d *Dir, h archive.Header, check func(context.Context, *state.Store) error,
 ) (*StateSnapshot, error) {

@@ -9,7 +9,7 @@ import (
 
 // A changed file is noticed even if it has the old modification time. That happens when a file is copied with its
 // timestamps, or when a symbolic link is repointed.
-func TestStampsDetectChangeWithSameModTime(t *testing.T) {
+func TestChangeIsDetectedWithSameModTime(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	modTime := time.Unix(1_700_000_000, 0)
