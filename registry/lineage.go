@@ -76,7 +76,7 @@ type Env struct {
 	// InForce is the record in force. It is nil for a create and for an erased record.
 	InForce *Record
 	// RecordAt returns the record that the operation with this seq carried. Check calls it only for a
-	// recover, with the Base of a EffectiveOperation.
+	// recover, with the Base of an EffectiveOperation.
 	RecordAt func(seq uint64) (*Record, error)
 	// Held returns the disclosure that the registry holds for a digest of this record. ok is false if it
 	// holds none.

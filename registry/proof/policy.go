@@ -91,12 +91,12 @@ func (ps policies) at(t registry.Millis) policyInForce {
 	if next == 0 {
 		return policyInForce{*ps[0].Policy, true}
 	}
-	inForce := policyInForce{*ps[next-1].Policy, ps[0].from == t}
+	merged := policyInForce{*ps[next-1].Policy, ps[0].from == t}
 	for i := next - 1; i > 0 && ps[i].from == t; i-- {
-		inForce.Accreditation = slices.Concat(inForce.Accreditation, ps[i-1].Accreditation)
-		inForce.MaxClockSkew = max(inForce.MaxClockSkew, ps[i-1].MaxClockSkew)
+		merged.Accreditation = slices.Concat(merged.Accreditation, ps[i-1].Accreditation)
+		merged.MaxClockSkew = max(merged.MaxClockSkew, ps[i-1].MaxClockSkew)
 	}
-	return inForce
+	return merged
 }
 
 // checkIat refuses a signature that was dated ahead. How old it may be depended on the clock of a leader,

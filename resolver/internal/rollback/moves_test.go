@@ -81,7 +81,7 @@ func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 		"the same transfer":                           {5, "final", 5, 4, true},
 		"a transfer that was undone later":            {5, "undone", 3, 4, true},
 		"a transfer that was closed, and then undone": {5, "undone", 3, 1, false},
-		"the donor's closing is the earlier one":      {5, "final", 5, 1, false},
+		"the source's closing is the earlier one":     {5, "final", 5, 1, false},
 		"another history of the same length":          {5, "forked", 5, 4, false},
 		"there was no restore":                        {0, "final", 5, 4, false},
 	} {

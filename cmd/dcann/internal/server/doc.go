@@ -1,5 +1,5 @@
-// Package server is the frame of every server but the node: gate, resolver, wallet host, witness, auditor, zone
-// keeper, attestor, coalition and connector. The frame owns the settings, the log, signals, listeners and TLS, /livez,
+// Package server is the runtime of every server but the node: gate, resolver, wallet host, witness, auditor, zone
+// keeper, attestor, coalition and connector. The runtime owns the settings, the log, signals, listeners and TLS, /livez,
 // /readyz, the common metrics, the ready file and the systemd unit. A [Role] adds what is its own.
 //
 // The server of an organisation also gets a sign key, the registries that it believes, an operator's socket, and the

@@ -117,7 +117,7 @@ type Parts struct {
 	// Describe adds to the ready file, and to the log line "ready".
 	Describe func(*Readiness)
 
-	// Front wraps all routes of the public address, including the frame's.
+	// Front wraps all routes of the public address, including the runtime's.
 	Front func(http.Handler) http.Handler
 	// ProbesAt returns the path, with a closing slash, below which the public address has livez and readyz. Default: /.
 	ProbesAt func() string

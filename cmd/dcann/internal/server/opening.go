@@ -16,7 +16,7 @@ import (
 const slowOpening = 250 * time.Millisecond
 
 // open opens the role. That can take longer than systemd or a startup probe allows, as when a gate replays its journal. So
-// meanwhile the frame asks for more time, and answers the probes at the address of --monitor.
+// meanwhile the runtime asks for more time, and answers the probes at the address of --monitor.
 func (f *openServer) open(ctx context.Context) (*Parts, error) {
 	var waiting sync.WaitGroup
 	defer waiting.Wait()

@@ -58,7 +58,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	defer manager.Close()
 	check(manager.SetDeadline(time.Now().Add(testkit.Patience)))
 
-	// frame is the runtime that the servers share. This one has a monitoring address, and the socket above as its systemd.
+	// This server has a monitoring address, and the socket above as its systemd.
 	f := &openServer{Env: &Env{Settings: &Settings{kind: Kind{Name: "gate", Organisation: "provider"}}, Log: slog.New(slog.DiscardHandler)}}
 	f.org.monitor = testkit.Address(t)
 	session := new(program.Session)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ErrStarting is what Parts.Ready returns before it knows more. The frame does not log it.
+// ErrStarting is what Parts.Ready returns before it knows more. The runtime does not log it.
 var ErrStarting = errors.New("is starting")
 
 // style is how /readyz words its answer. Monitors match these texts, so each address keeps its style.

@@ -81,7 +81,7 @@ type Registries struct {
 }
 
 // OpenRegistries sets env.Registries. The role of an organisation's server calls it first, unless Proved wraps it. The
-// frame follows the root zone from then on, and closes it.
+// runtime follows the root zone from then on, and closes it.
 func (env *Env) OpenRegistries() (err error) {
 	env.Registries, err = env.org.registries.open(env.Session, env.Service.Data, env.Metrics, env.Log)
 	return err

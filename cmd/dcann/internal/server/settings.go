@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/service"
 )
 
-// Settings are the flags of a server: the frame's and its role's.
+// Settings are the flags of a server: the runtime's and its role's.
 type Settings struct {
 	Session *program.Session
 	Flags   *pflag.FlagSet

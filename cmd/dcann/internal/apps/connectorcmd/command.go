@@ -1,4 +1,4 @@
-// Package connectorcmd is dcann connector: its settings (settings.go), its role in the servers' frame (role.go), and the
+// Package connectorcmd is dcann connector: its settings (settings.go), its role in the servers' runtime (role.go), and the
 // commands below it.
 package connectorcmd
 
