@@ -13,7 +13,7 @@ import { sumsOf } from './sums.js'
 import { Run, Tally } from './tally.js'
 import { chunksOf, damagedWord, decode } from './text.js'
 
-export { limits }
+export { limits, Refusal }
 
 /**
  * @typedef {{id: string, [member: string]: any}} DataRecord

@@ -96,6 +96,22 @@ check_npm() {
   node --input-type=module --eval 'import "@dcann/client"; import "@dcann/client/resolver"; import "@dcann/client/company"'
 }
 
+# A directory of its own shows that the importer needs no other package.
+check_importer() (
+  local -x PATH=$node_path:$PATH npm_config_audit=false npm_config_update_notifier=false
+  mkdir /run/importer
+  cp dcann-importer-*.tgz /run/importer
+  cd /run/importer
+  echo '{}' >package.json
+  block 'The importer'
+  [[ $(node -p 'require("./node_modules/@dcann/importer/package.json").version') == "$number"* ]]
+  node --input-type=module --eval 'import { readExport } from "@dcann/importer"'
+  printf 'Date,Description,Amount\n03/02/2026,Bakery,4.20\n' >card.csv
+  node_modules/.bin/dcann-import card.csv --out records --date-order dmy --currency GBP --sign spent >/run/printed 2>&1
+  dcann shape check records >/run/printed 2>&1
+  grep -q '1 valid record' /run/printed
+)
+
 # The network is gone, so the wheel's dependency comes from Debian.
 check_wheel() {
   /usr/bin/python3 -m venv --system-site-packages venv
@@ -117,4 +133,5 @@ check_archive
 check_image
 check_go_install
 check_npm
+check_importer
 check_wheel

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// writeNPM writes the tarball of the JavaScript client, with libraryVersion. npm decides what is in it. The archive
-// is written anew, because npm's bytes depend on the umask and on the version of Node.js.
+// writeNPM writes the tarballs of the JavaScript client and the importer, with libraryVersion. npm decides what the client has.
+// Its archive is written anew, because npm's bytes depend on the umask and on the version of Node.js.
 func (r *release) writeNPM(libraryVersion string) error {
 	if _, err := exec.LookPath("npm"); err != nil {
 		return fmt.Errorf("packing the JavaScript client needs Node.js and npm: %w", err)
@@ -34,10 +34,22 @@ func (r *release) writeNPM(libraryVersion string) error {
 	}
 
 	name := "dcann-client-" + version + ".tgz"
-	files, err := readTarball(filepath.Join(r.work, name))
+	client, err := readTarball(filepath.Join(r.work, name))
 	if err != nil {
 		return fmt.Errorf("read the tarball that npm has packed: %w", err)
 	}
+	if err := r.writeTarball(name, client); err != nil {
+		return err
+	}
+
+	importer, err := r.importerFiles(version, client)
+	if err != nil {
+		return fmt.Errorf("pack the importer: %w", err)
+	}
+	return r.writeTarball("dcann-importer-"+version+".tgz", importer)
+}
+
+func (r *release) writeTarball(name string, files []file) error {
 	archive, err := r.tar(files)
 	if err != nil {
 		return err
@@ -71,12 +83,7 @@ func readTarball(path string) ([]file, error) {
 		if err != nil {
 			return nil, err
 		}
-
-		f := text(header.Name, content)
-		if strings.HasPrefix(f.path, "package/bin/") {
-			f.mode = 0o755
-		}
-		files = append(files, f)
+		files = append(files, text(header.Name, content))
 	}
 
 	slices.SortFunc(files, func(a, b file) int { return strings.Compare(a.path, b.path) })

@@ -80,7 +80,7 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 // npm keeps the modes that the umask gave to the files, and has an order of its own.
 func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 	r := release{out: t.TempDir()}
-	packed, err := r.tar([]file{{path: "package/index.js", mode: 0o600}, {path: "package/bin/import.js", mode: 0o700}})
+	packed, err := r.tar([]file{{path: "package/index.js", mode: 0o600}, {path: "package/bytes.js", mode: 0o700}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,8 +97,43 @@ func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %o", f.path, f.mode))
 	}
 
-	if want := []string{"package/bin/import.js 755", "package/index.js 644"}; !slices.Equal(got, want) {
+	if want := []string{"package/bytes.js 644", "package/index.js 644"}; !slices.Equal(got, want) {
 		t.Errorf("the files are %q, want %q", got, want)
+	}
+}
+
+// The importer's tarball must work alone: without the client's tarball, a checkout or a network.
+func TestImporterRunsFromItsTarball(t *testing.T) {
+	r := release{work: t.TempDir(), out: t.TempDir()}
+	run := func(dir, script string) string {
+		t.Helper()
+		shell := exec.Command("bash", "-euo", "pipefail", "-c", script, "bash", r.source())
+		shell.Dir = dir
+		printed, err := output(shell)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return printed
+	}
+	run("../..", `mkdir "$1"; tar -cf - --exclude node_modules LICENSE apps/importer registry/client/js | tar -C "$1" -xf -`)
+	if err := r.writeNPM("v1.2.3"); err != nil {
+		t.Fatal(err)
+	}
+
+	got := run(r.out, `echo '{}' >package.json
+		npm install --offline --no-audit --no-fund ./dcann-importer-1.2.3.tgz >&2
+		ls node_modules/@dcann/importer/{LICENSE,registry/client/js/lib/licences/scure/base/LICENSE} >&2
+
+		echo 'import { readExport, Refusal } from "@dcann/importer"
+			await readExport([new Blob([])]).catch((error) => console.log(error instanceof Refusal))' | tee use.mts >use.mjs
+		node "$1/registry/client/js/node_modules/typescript/bin/tsc" --strict --noEmit --module nodenext --target es2024 use.mts >&2
+		node use.mjs
+
+		printf 'Date,Description,Amount\n03/02/2026,Bakery,4.20\n' >card.csv
+		node_modules/.bin/dcann-import card.csv --out records --date-order dmy --currency GBP --sign spent >&2
+		cat records/transaction/2026-02.*`)
+	if !strings.HasPrefix(got, "true\n") || !strings.Contains(got, `"-4.20"`) {
+		t.Errorf("got %q, want a Refusal for an empty file, and the record of the payment", got)
 	}
 }
 

@@ -28,5 +28,8 @@ func javaScriptExports(t *testing.T, v version, entryPoint string) surface {
 	t.Helper()
 	node := exec.Command(testkit.Tool(t, "node"), "--input-type=module", "--eval", listExports, entryPoint)
 	node.Dir = filepath.Join(v.tree, "registry", "client", "js") // within a package, Node.js resolves the package's own name
+	if entryPoint == "@dcann/importer" {
+		node.Dir = filepath.Join(v.tree, "apps", "importer")
+	}
 	return namesIn(entryPoint, proc.Output(t, node), "JavaScript export")
 }

@@ -31,7 +31,8 @@ func removedFromLibraries(t *testing.T, before, after version) []item {
 	}
 	promised := supportedLibraries(t, before)
 	if len(promised) == 0 { // 0.19.0 has no table
-		promised = supported
+		promised = slices.Clone(supported)
+		promised[slices.Index(promised, "@dcann/importer")] = "@dcann/client/import"
 	}
 
 	var removals []item
