@@ -80,7 +80,7 @@ test('grant keys: Chromium and Firefox derive the key of FORMAT.md', async (t) =
   const derive = async () => {
     const load = (path) => import(new URL(path, document.scripts[0].src).href)
     const { deriveGrantKey } = await load('model/grant-key.js')
-    const { fromCryptoKeys, verify } = await load('../../../../registry/client/js/keys.js')
+    const { fromCryptoKeys, verify } = await load('../../../registry/client/js/keys.js')
     const secret = new Uint8Array(32).fill(7)
     const key = await fromCryptoKeys(await deriveGrantKey(secret))
     return { multikey: key.multikey, signs: await verify(key.multikey, 'ES256', await key.sign(secret), secret) }

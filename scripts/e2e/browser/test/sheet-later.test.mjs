@@ -198,7 +198,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await phone.page.evaluate(async () => {
     // the thief has the holder's passkey, and throws her sheet out
     const [{ usePasskey }, { Host }, { commit }, { update }] = await Promise.all(
-      ['model/passkey.js', 'model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js'].map(
+      ['model/passkey.js', 'model/host.js', 'model/passport.js', '../../../registry/client/js/index.js'].map(
         (path) => import(new URL(path, document.scripts[0].src)),
       ),
     )
@@ -292,7 +292,7 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   // The throw-away key can neither update the passport, nor undo either of the two later changes.
   const refusals = await phone.page.evaluate(async (id) => {
     const [{ Host }, { readPassport }, { fromCryptoKeys, recover, update }] = await Promise.all(
-      ['model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js'].map(
+      ['model/host.js', 'model/passport.js', '../../../registry/client/js/index.js'].map(
         (path) => import(new URL(path, document.scripts[0].src)),
       ),
     )
@@ -336,7 +336,7 @@ test('a passport that somebody else has changed before the handover is not used'
   await phone.page.evaluate(async () => {
     // an attacker lists the passkey below the throw-away key
     const [{ inDatabase }, { Host }, { fromCryptoKeys, update }] = await Promise.all(
-      ['model/passkey.js', 'model/host.js', '../../../../registry/client/js/index.js'].map(
+      ['model/passkey.js', 'model/host.js', '../../../registry/client/js/index.js'].map(
         (path) => import(new URL(path, document.scripts[0].src)),
       ),
     )
