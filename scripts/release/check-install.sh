@@ -97,7 +97,7 @@ check_npm() {
 }
 
 # A directory of its own shows that the importer needs no other package.
-check_importer() (
+check_importer() {
   local -x PATH=$node_path:$PATH npm_config_audit=false npm_config_update_notifier=false
   mkdir /run/importer
   cp dcann-importer-*.tgz /run/importer
@@ -110,7 +110,8 @@ check_importer() (
   node_modules/.bin/dcann-import card.csv --out records --date-order dmy --currency GBP --sign spent >/run/printed 2>&1
   dcann shape check records >/run/printed 2>&1
   grep -q '1 valid record' /run/printed
-)
+  cd /run/release
+}
 
 # The network is gone, so the wheel's dependency comes from Debian.
 check_wheel() {
