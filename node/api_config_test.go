@@ -50,7 +50,7 @@ func TestSettingsReachTheAPI(t *testing.T) {
 
 		switch {
 		case name == "CacheBytes": // the node's setting of this name is for the state
-		case setting.IsValid() && !reflect.DeepEqual(got.Interface(), setting.Interface()):
+		case setting.IsValid() && got.Kind() != reflect.Func && !reflect.DeepEqual(got.Interface(), setting.Interface()):
 			t.Errorf("api.Config.%s is %v, but the node's setting is %v: pass it on in apiConfig", name, got, setting)
 		case got.IsZero() && !slices.Contains(keepsDefault, name):
 			t.Errorf("a node never sets api.Config.%s: set it in apiConfig, or list it in this test", name)
