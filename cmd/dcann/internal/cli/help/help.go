@@ -129,19 +129,24 @@ func Groups(c *cobra.Command) (groups []Group) {
 	}
 
 	for _, a := range audiences {
-		g := Group{
+		described := take(&rest, a.commands)
+		groups = append(groups, Group{
 			Heading:   fmt.Sprintf("Commands for %s (first steps: dcann help %s)", a.title, a.name),
-			described: len(strings.Fields(a.commands)),
-		}
-		for name := range strings.FieldsSeq(a.commands + " " + a.byName) {
-			i := slices.IndexFunc(rest, func(below *cobra.Command) bool { return below.Name() == name })
-			if i < 0 {
-				panic("the help for " + a.name + " lists " + name + ", which is no command or is listed twice") // a bug
-			}
-			g.Commands = append(g.Commands, rest[i])
-			rest = slices.Delete(rest, i, i+1)
-		}
-		groups = append(groups, g)
+			Commands:  append(described, take(&rest, a.byName)...),
+			described: len(described),
+		})
 	}
 	return append(groups, Group{Heading: "Other Commands", Commands: rest})
+}
+
+// take removes the named commands from a list, and returns them. It skips a name that the list lacks, as in a program without
+// the applications.
+func take(commands *[]*cobra.Command, names string) (taken []*cobra.Command) {
+	for name := range strings.FieldsSeq(names) {
+		if i := slices.IndexFunc(*commands, func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {
+			taken = append(taken, (*commands)[i])
+			*commands = slices.Delete(*commands, i, i+1)
+		}
+	}
+	return taken
 }

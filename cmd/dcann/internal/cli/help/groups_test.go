@@ -1,0 +1,19 @@
+package help
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+func TestGroupsOmitCommandsThatTheProgramLacks(t *testing.T) {
+	root := &cobra.Command{Use: "dcann"}
+	for _, name := range []string{"serve", "bench"} {
+		root.AddCommand(&cobra.Command{Use: name, Short: "about " + name, Run: func(*cobra.Command, []string) {}})
+	}
+
+	if got, want := strings.Join(strings.Fields(Groups(root)[0].rows()), " "), "serve about serve also: bench"; got != want {
+		t.Errorf("the operators' commands are %q, want %q", got, want)
+	}
+}
