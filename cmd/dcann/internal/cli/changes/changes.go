@@ -147,8 +147,8 @@ func (f Facts) present() Facts {
 // Compare returns the changes between two answers, and the facts to compare the next answer with. was is nil for the
 // first answer, which has no changes.
 //
-// Without a record, only the status changes. The other facts are kept if the record may come back as it was, so that
-// a passport that has moved is not all new.
+// Without a record, only the status changes. The other facts are kept unless the record is erased, so that one that comes
+// back is compared with what it was.
 func Compare(was, now Facts) (changes []Change, keep Facts) {
 	keep = maps.Clone(now)
 	if was == nil {
@@ -156,7 +156,8 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 	}
 
 	status := now.Status()
-	mayReturn := status == string(registry.Moved) || status == string(registry.CountrySuspended) || status == untrusted
+	erased := status == string(registry.Erased) || status == string(registry.Gone)
+	mayReturn := status != string(registry.Active) && !erased
 
 	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now))
 	slices.Sort(names)

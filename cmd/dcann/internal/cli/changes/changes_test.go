@@ -75,6 +75,11 @@ func TestCompareReportsChanges(t *testing.T) {
 			answers: []Facts{usual, passport(noStrand, operation)},
 			want:    "[strand s is gone: it was https://a/ strand-provider s is gone: it was p]",
 		},
+		"a recovery undoes a deactivation, and removes a key": {
+			answers: []Facts{usual, passport(func(r *wire.Record) { r.Status = registry.Deactivated }),
+				passport(operation, func(r *wire.Record) { r.Record = []byte(`{}`) })},
+			want: "[status: active -> deactivated][key g is gone: it was z1 [grant] status: deactivated -> active]",
+		},
 		"a private change": {
 			answers: []Facts{usual, passport(operation)},
 			want:    "[operation: 0 (h) -> 1 (i)]",
