@@ -121,8 +121,8 @@ func readBundleOrGrant(source io.Reader, name string) ([]byte, error) {
 
 	page, err := jsontext.NewDecoder(bytes.NewBuffer(input.PlainSpaces(start))).ReadValue()
 	if err != nil || page.Kind() != '{' {
-		return nil, fmt.Errorf("%s is too long for a grant, which has at most %d bytes, and does not begin with a whole page "+
-			"of a bundle", name, grant.MaxText)
+		return nil, fmt.Errorf("%s is too long for a grant, which has at most %d bytes, and is not a proof from dcann prove: "+
+			"check that you have named the right file", name, grant.MaxText)
 	}
 	return input.NewReader(io.MultiReader(&saved, source)).ReadAll(name, proof.MaxPagesBytes)
 }

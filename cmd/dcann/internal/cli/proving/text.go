@@ -20,7 +20,11 @@ func OwnProof(r *resolver.Result) resolver.Proof {
 
 // proofLines describes the proof of the record, and then that of each provider in another country.
 func proofLines(r *resolver.Result) []string {
-	lines := describeProof("record and complete history", OwnProof(r))
+	proved := "record and complete history"
+	if r.Status == registry.Erased {
+		proved = "the erasure"
+	}
+	lines := describeProof(proved, OwnProof(r))
 
 	var providers []registry.ID
 	strands := map[registry.ID][]string{}

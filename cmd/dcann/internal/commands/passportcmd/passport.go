@@ -43,8 +43,8 @@ func newEraseCommand(s *program.Session) *cobra.Command {
 		Use:   "erase --key FILE DID",
 		Short: "erase a deactivated passport from the registry permanently",
 		Long: `Permanently removes the operations and strands of a passport that was deactivated more than 72 hours
-ago. This cannot be undone. The registry keeps only the fact that the passport existed, and its last
-operation's ID.`,
+ago. This cannot be undone. The registry keeps only the identifier, the times of the first and last
+operations, their number, and the last one's ID.`,
 		Example: `  dcann passport erase --key alice.pem did:dcann:xz:b…`,
 	}, true, wallet.Erase)
 }
