@@ -37,6 +37,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 			"providers and other countries")
 	}
 
+	out := journalOutput{session: s, printed: from.Next}
 	show := func(e wire.Event) error {
 		id, wanted := known[e.Subject]
 		if len(known) > 0 && !wanted && e.Root == "" {
@@ -45,7 +46,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 		if wanted {
 			e.ID = id
 		}
-		return event(s, e)
+		return out.event(e)
 	}
 	if len(known) > 0 && from.Next == 0 && !opts.seals {
 		from, err = readPast(ctx, s, slices.Collect(maps.Values(known)), show)
@@ -55,7 +56,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 		err = reg.Events(ctx, client.Follow{
 			After: from, Live: !opts.untilNow, Seals: opts.seals,
 			Disconnected: func(err error) { s.Say("connection lost, trying again: %v", err) },
-			Parted:       func(last wire.Cursor, why error) { parted(s, last, why) },
+			Parted:       out.parted,
 		}, show)
 	}
 	if ctx.Err() != nil {
@@ -64,8 +65,20 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	return err
 }
 
-// parted reports that the changes printed after last are no longer in the journal.
-func parted(s *program.Session, last wire.Cursor, why error) {
+// journalOutput prints changes, and takes back those that a restore has lost.
+type journalOutput struct {
+	session *program.Session
+	printed uint64 // no change at this position or a later one was printed, by this run or the one that it continues
+}
+
+// parted reports that the changes printed after last, if there are any, are no longer in the journal.
+func (o *journalOutput) parted(last wire.Cursor, why error) {
+	if o.printed <= last.Next {
+		return
+	}
+	o.printed = last.Next
+
+	s := o.session
 	s.Say("discard the changes printed after journal position %s: the registry has lost them, "+
 		"and the changes printed next replace them (%v)", last, why)
 	if s.Output == "json" {
@@ -74,7 +87,9 @@ func parted(s *program.Session, last wire.Cursor, why error) {
 }
 
 // event prints one change as one line.
-func event(s *program.Session, e wire.Event) error {
+func (o *journalOutput) event(e wire.Event) error {
+	o.printed = e.Cursor.Next
+	s := o.session
 	if s.Output == "json" {
 		line, err := wire.Encode(e)
 		if err != nil {
