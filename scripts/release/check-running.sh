@@ -52,7 +52,7 @@ check_server() {
 
   [ "$(on "$1" systemctl is-active dcann-{backup,changes}.timer | sort -u)" = active ]
   eventually on "$1" systemctl start dcann-changes.service
-  on "$1" "ls /var/backups/dcann/registry-fr-$1-*.backup" >/run/printed 2>&1
+  on "$1" "ls /var/backups/dcann/registry-fr-$1-*.backup.age" >/run/printed 2>&1
 }
 
 # check_loss pulls the cable of the leader. The other two servers must take a write, and prove it.
