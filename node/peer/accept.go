@@ -126,7 +126,11 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, e
 	}
 
 	var first [1]byte
-	if _, err := io.ReadFull(conn, first[:]); err != nil {
+	_, err = io.ReadFull(conn, first[:])
+	if isHangUp(err) {
+		return name, nil, routineRefusal{fmt.Errorf("the peer left after the TLS handshake, as a stopping node does: %w", err)}
+	}
+	if err != nil {
 		return name, nil, fmt.Errorf("the peer sent no data within %s: %w", m.config.HandshakeTimeout, err)
 	}
 	target, err = m.authorize(l, name, kind(first[0]))

@@ -92,7 +92,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 // node calls until its operator joins it, and a removed node until its operator stops it.
 const outsiderGrace = 10 * time.Minute
 
-// routineRefusal is the refusal of a call within outsiderGrace.
+// routineRefusal is the refusal of a call within outsiderGrace, or of a node that has hung up.
 type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }

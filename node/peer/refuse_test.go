@@ -49,6 +49,17 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 			log: "closed the connection during the TLS handshake",
 		},
 		{
+			name: "stops after the handshake",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				conn, err := handshake(addr, clientConfig(t, ca.issue(t, "n2")), "")
+				if err == nil {
+					conn.Close()
+				}
+				return conn, err
+			},
+			log: `level=INFO msg="connection refused"`,
+		},
+		{
 			name: "wrong CA",
 			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
 				c := ca.issueAt(t, "n2", newTestAuthority(t).authority, time.Now(), "n2")
