@@ -72,11 +72,11 @@ func TestTessera(t *testing.T) {
 	first := e2e.Run(t, "", nil, tessera, url, key)
 
 	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
-	made, err := os.ReadFile(ids)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dcann("prove", strings.Fields(string(made))[0]) // waits until all is published
+
+	// The proof of a later passport waits until all of them are published.
+	rotation := filepath.Join(dir, "rotation.pem")
+	dcann("key", "new", "--out", rotation)
+	dcann("prove", strings.TrimSpace(dcann("--wallet", filepath.Join(dir, "wallet"), "passport", "create", "--rotation", rotation)))
 	last := e2e.Run(t, "", nil, tessera, url, key, first)
 	if size, _ := strconv.Atoi(strings.Fields(last)[1]); size < 700 {
 		t.Errorf("tessera has checked this checkpoint, want one with at least 700 entries:\n%s", last)

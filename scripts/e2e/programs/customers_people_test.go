@@ -84,7 +84,9 @@ func (c *crowd) newPeople(n int) []*person {
 		return err
 	}
 	publish := func() {
-		c.forAll(n, submit)
+		// A proof waits only for its own record, so that one is written last.
+		c.forAll(n-1, submit)
+		c.forAll(1, func(int) error { return submit(n - 1) })
 		c.run("prove " + string(people[n-1].head.ID))
 	}
 
