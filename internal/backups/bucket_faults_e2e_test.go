@@ -151,7 +151,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 	}
 }
 
-func TestPlainObjectIsReportedWhateverItsName(t *testing.T) {
+func TestPlainObjectWithEncryptedNameIsRefused(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	planted := "a-20200101T000000Z-" + ownTimeline.ID + ".backup.age"
@@ -160,13 +160,10 @@ func TestPlainObjectIsReportedWhateverItsName(t *testing.T) {
 	stored := f.backups()
 	in := Input{Env: f.env, keys: []age.Identity{f.identity}}
 	ignore := func(io.Reader) error { return nil }
-	if err := in.Read(t.Context(), stored[0].WithSubstitutes([]File{stored[1].File}), ignore); !IsPostponed(err) {
-		t.Errorf("got %v: expected that the encrypted substitute comes first", err)
+	if err := in.Read(t.Context(), stored[0].File, ignore); !errors.Is(err, ErrNotEncrypted) {
+		t.Errorf("got %v, want %v", err, ErrNotEncrypted)
 	}
-	check(t, in.Read(t.Context(), stored[0].File, ignore))
-	if got := strings.Count(f.said.String(), planted+" is not encrypted"); got != 1 {
-		t.Errorf("the messages are %q: expected one warning", f.said.String())
-	}
+	check(t, in.Read(t.Context(), stored[1].File, ignore))
 }
 
 // The credentials may not ask for the bucket's region, so the client first signs for the wrong one.
