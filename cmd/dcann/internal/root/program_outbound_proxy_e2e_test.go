@@ -137,8 +137,9 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	for _, command := range []string{
 		"zone status", "resolve " + french, "resolver --data r --min-free 1MiB --listen " + listen,
 		"audit --data a --key auditor.pem --name auditor.example --http 127.0.0.1:0",
-		"gate --data g --admin off --http 127.0.0.1:0 --sign-key org.pem --provider " + french,
-		"serve --config fr/n1/node.yaml --http 127.0.0.1:0 --tls-cert= --tls-key= --node-listen 127.0.0.1:7500 --min-free 1MiB",
+		"gate --data g --revocations journal --admin off --http 127.0.0.1:0 --sign-key org.pem --provider " + french,
+		"serve --config fr/n1/node.yaml --http 127.0.0.1:0 --tls-cert= --tls-key= --node-listen 127.0.0.1:7500 --min-free 1MiB " +
+			"--manual-founding=false",
 	} {
 		for len(asked) > 0 {
 			<-asked
