@@ -86,7 +86,7 @@ func (c scratchClone) mustRun(script string) string {
 }
 
 // testedPackage matches the line that go test prints for a package, with or without tests.
-var testedPackage = regexp.MustCompile(`(?m)^(?:ok|\?) +\texample\.com/m/(?:internal/)?(\S+)`)
+var testedPackage = regexp.MustCompile(`(?m)^(?:ok|\?) +\texample\.com/m/(?:scripts/)?(\S+)`)
 
 func TestQuickTestsAffectedPackages(t *testing.T) {
 	t.Parallel()
