@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,6 +53,7 @@ func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
 func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 	const requests = 4 // for a domain and for a name, among the accredited organisations and among all
 	var arrived atomic.Int32
+	var queries sync.Map // a hedge repeats a query, and must not count
 	allArrived := make(chan struct{})
 
 	r := rogue.New()
@@ -63,7 +65,8 @@ func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 			sealed.ServeHTTP(w, request)
 			return
 		}
-		if arrived.Add(1) == requests {
+		_, repeated := queries.LoadOrStore(request.URL.RawQuery, true)
+		if !repeated && arrived.Add(1) == requests {
 			close(allArrived)
 		}
 		select {
