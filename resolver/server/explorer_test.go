@@ -74,6 +74,9 @@ func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprint(w, `{"organisations":[]}`)
 		case <-request.Context().Done():
+			if got := arrived.Load(); got < requests {
+				t.Errorf("a request has timed out while only %d of %d were sent", got, requests)
+			}
 		}
 	}))
 
