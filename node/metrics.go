@@ -207,7 +207,8 @@ var raftMetrics = []metric{
 	gauge("dcann_raft_queued_commands", "Commands that wait for a batch.", func(v scrape) float64 { return float64(v.Queued) }),
 	counter("dcann_raft_batches_total", "Batches proposed.", func(v scrape) float64 { return float64(v.Batches) }),
 	counter("dcann_raft_commands_total", "Commands proposed in them.", func(v scrape) float64 { return float64(v.Commands) }),
-	counter("dcann_raft_bad_signatures_total", "Committed commands whose signature this node could not verify.", func(v scrape) float64 { return float64(v.node.badSignatures.Load()) }),
+	counter("dcann_raft_bad_signatures_total", "Committed commands whose signature this node could not verify.",
+		func(v scrape) float64 { return float64(v.node.badSignatures.Load()) }),
 	counter("dcann_raft_states_sent_total", "Whole states made for nodes that the log does not reach.", func(v scrape) float64 { return float64(v.StatesSent) }),
 	counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", func(v scrape) float64 { return float64(v.node.installed.Load()) }),
 }

@@ -60,8 +60,8 @@ func (cs *Customers) Cancel(ctx context.Context, id string) error {
 }
 
 // Each calls fn for each customer after a passport, or for all if after is empty. It goes in the order of passports, and stops at
-// the first error. On its way, it asks the registries which customers have closed their passports or moved away, for at most 100 a
-// second. The traffic of other gates is up to a minute old.
+// the first error. On its way, it asks the registries which customers have closed their passports or moved away, for at most
+// 100 a second. The traffic of other gates is up to a minute old.
 func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err

@@ -113,7 +113,8 @@ func (p Page) message() string {
 	case p.Err == nil:
 		return ""
 	case temporary && p.Step == Buying:
-		return "We can't reach your vault right now, so your purchase may not have been saved. Check your purchases before you buy again."
+		return "We can't reach your vault right now, so your purchase may not have been saved. " +
+			"Check your purchases before you buy again."
 	case temporary:
 		return "We can't reach your vault or the registry right now. Please try again in a moment."
 	case p.Step == SharingNumber && reason == company.Denied:

@@ -69,7 +69,8 @@ func (m *mirror) adviseOnFormer(err error, now time.Time) error {
 	if now.Sub(m.formerUnreadableSince) < formerTimeout {
 		return err
 	}
-	return fmt.Errorf("%w. If you cannot correct that, stop the auditor and move %s away: it then audits the new log from its first entry",
+	return fmt.Errorf("%w. If you cannot correct that, stop the auditor and move %s away: "+
+		"it then audits the new log from its first entry",
 		err, m.former.dir)
 }
 

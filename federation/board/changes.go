@@ -93,8 +93,8 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 }
 
 // changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed. A key
-// that was a successor before is not a new operator's. Nor is a listed key, unless it comes with a new host: the previous operator
-// may have listed it as a spare.
+// that was a successor before is not a new operator's. Nor is a listed key, unless it comes with a new host: the previous
+// operator may have listed it as a spare.
 func changesOperator(before, after *federation.Country) bool {
 	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool {
 		wasSuccessor := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return old.Successor == l.Successor })

@@ -20,7 +20,8 @@ import (
 type Entry struct {
 	federation.Country `json:",inline"`
 
-	// Created is zero in an entry that was written by hand, or by a release before 0.20.0. Such an entry lists all keys that it wants.
+	// Created is zero in an entry that was written by hand, or by a release before 0.20.0. Such an entry lists all keys that
+	// it wants.
 	Created time.Time `json:"created,omitzero"`
 
 	Drop         []string `json:"dropKeys,omitempty"` // accreditation keys, and the keys of logs
@@ -101,7 +102,8 @@ func (e Entry) checkLogs(published *federation.Country) error {
 
 	if len(e.Logs) > 0 && lastEpoch(&e.Country) < lastEpoch(published) {
 		return invalid("its log %s is older than the published %s, so it was made before a restore, or with --offline: "+
-			"ask the operator for a new entry, made while the nodes run", originOf(e.Logs[0]), strings.Join(currentOrigins(published), ", "))
+			"ask the operator for a new entry, made while the nodes run",
+			originOf(e.Logs[0]), strings.Join(currentOrigins(published), ", "))
 	}
 	return nil
 }
@@ -242,7 +244,8 @@ func (e Entry) notes(merged federation.Country, kept []string) (s textLines) {
 
 	for _, key := range merged.Accreditation {
 		if len(e.Claimed) > 0 && !slices.Contains(e.Claimed, key) && !slices.Contains(e.Accreditation, key) {
-			s.add("WARNING: %s keeps the accreditation key %s, which its nodes no longer claim, so it may be stolen. %s", e.Code, key, howToEnd)
+			s.add("WARNING: %s keeps the accreditation key %s, which its nodes no longer claim, so it may be stolen. %s",
+				e.Code, key, howToEnd)
 		}
 	}
 	return s

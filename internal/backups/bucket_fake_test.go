@@ -160,7 +160,8 @@ func TestRestoreChoosesNoPlainFileFromBucket(t *testing.T) {
 
 	plan, err := ch.Plan(t.Context(), "a")
 	check(t, err)
-	if len(plan.Backups) != 1 || plan.Backups[0].Name != names[0] || len(plan.Catalog.Changes) > 0 || !strings.Contains(said.String(), "passed over") {
+	if len(plan.Backups) != 1 || plan.Backups[0].Name != names[0] || len(plan.Catalog.Changes) > 0 ||
+		!strings.Contains(said.String(), "passed over") {
 		t.Errorf("got the backups %v, the changes %v and %q; want only the encrypted backup", plan.Backups, plan.Catalog.Changes, &said)
 	}
 }

@@ -136,7 +136,8 @@ func (o Outline) Lines() []string {
 // servers have no change files, so an older backup always loses data, and only the operator may choose one.
 func (ch *Choice) AdviseOlder(err error) error {
 	lacksKey := errors.Is(err, errNoKey) || errors.Is(err, errWrongKey)
-	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) || errors.Is(err, frames.ErrDamaged)
+	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||
+		errors.Is(err, frames.ErrDamaged)
 	if !fileFailed || lacksKey || errors.Is(err, context.Canceled) {
 		return err
 	}

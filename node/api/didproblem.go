@@ -34,5 +34,7 @@ func problemMetadata(p wire.Problem) wire.ResolutionMetadata {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType: // the body of a POST
 		code = wire.InvalidOptions
 	}
-	return wire.ResolutionMetadata{Error: &wire.ResolutionError{Type: wire.ResolutionBase + string(code), Title: p.Title, Detail: p.Detail}}
+	return wire.ResolutionMetadata{Error: &wire.ResolutionError{
+		Type: wire.ResolutionBase + string(code), Title: p.Title, Detail: p.Detail,
+	}}
 }

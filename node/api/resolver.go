@@ -91,7 +91,8 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	return s, nil
 }
 
-// notServedByResolver answers a request for a node's route. It also gets those with a wrong method, because its wildcard matches them.
+// notServedByResolver answers a request for a node's route. It also gets those with a wrong method, because its wildcard
+// matches them.
 func (s *Server) notServedByResolver(c echo.Context) error {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {

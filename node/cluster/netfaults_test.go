@@ -50,7 +50,8 @@ func (l faultyLinks) Call(ctx context.Context, name, method string, request []by
 
 // skipLeaderConfirmation makes a node confirm its leadership to itself.
 func skipLeaderConfirmation(c *Config) {
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer,
+		name, method string, request []byte) ([]byte, error) {
 		if method == peerrpc.MethodConfirm {
 			return own(ctx, name, method, request)
 		}
@@ -69,7 +70,8 @@ func confirmedByRaft(c *Config) {
 		return r, err
 	}
 
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer,
+		name, method string, request []byte) ([]byte, error) {
 		if method != peerrpc.MethodConfirm {
 			return links.Call(ctx, name, method, request)
 		}
@@ -91,7 +93,8 @@ func confirmedByRaft(c *Config) {
 // begins when the test has stored the asking node in reader.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // by voter, the answer that serves for the next question too
-	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer,
+		name, method string, request []byte) ([]byte, error) {
 		if method != peerrpc.MethodConfirm {
 			return links.Call(ctx, name, method, request)
 		}
@@ -110,7 +113,8 @@ func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 // skipAdmission lets a node without data run Raft with its vote, as soon as one other node has data. No leader
 // is asked.
 func skipAdmission(c *Config) {
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer,
+		name, method string, request []byte) ([]byte, error) {
 		if method == peerrpc.MethodAdmit {
 			return peerrpc.Reply(startup.AdmitReply{Term: 1}, nil)
 		}

@@ -1,6 +1,7 @@
 package cluster
 
-// This file has both sides of peerrpc.MethodOffer. Raft reads a snapshot to its end even if it cannot store it, so the leader asks first.
+// This file has both sides of peerrpc.MethodOffer. Raft reads a snapshot to its end even if it cannot store it, so the leader
+// asks first.
 
 import (
 	"context"

@@ -3,8 +3,8 @@ package cluster
 // This file has both sides of peerrpc.MethodFollow. Every follower regularly sends a status report to the leader. The reply has
 // the leader's commit index, from which the follower learns how fresh its own state is.
 //
-// The call also spreads each member's "reach" (startup.Reach): the last entry that the member has applied. All members store these
-// high-water marks. If a member restarts with an older copy of its data, the others can then tell it so.
+// The call also spreads each member's "reach" (startup.Reach): the last entry that the member has applied. All members store
+// these high-water marks. If a member restarts with an older copy of its data, the others can then tell it so.
 
 import (
 	"context"

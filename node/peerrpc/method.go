@@ -50,7 +50,8 @@ func CheckMethod(method string) error {
 
 // UnknownMethod is the error for a method that this release does not know.
 func UnknownMethod(method string) error {
-	return fmt.Errorf("another node sent the call %.40q: this release does not know it; check whether the nodes run different releases",
+	return fmt.Errorf("another node sent the call %.40q: this release does not know it; "+
+		"check whether the nodes run different releases",
 		method)
 }
 

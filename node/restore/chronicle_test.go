@@ -169,7 +169,8 @@ func keySource(key jws.PrivateKey) KeySource {
 	}
 }
 
-// restoreWith returns a restore of a backup at the first checkpoint, and of change files that end at these indexes and at the last.
+// restoreWith returns a restore of a backup at the first checkpoint, and of change files that end at these indexes and at the
+// last.
 func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixture {
 	files := "0-4"
 	after := uint64(4)

@@ -237,7 +237,8 @@ func (q *entryQueue) applyToStore(group []*fileEntry) ([][]state.Result, error) 
 		return nil, registry.Errorf(registry.Unavailable, "cannot write the state: %v", err)
 	}
 	if free := q.store.Metrics().DiskAvailable; 0 < free && free < minFree { // 0: unknown
-		return nil, registry.Errorf(registry.Unavailable, "the disk of the data directory has only %d bytes free: free some space", free)
+		return nil, registry.Errorf(registry.Unavailable,
+			"the disk of the data directory has only %d bytes free: free some space", free)
 	}
 
 	entries := make([]state.Entry, len(group))

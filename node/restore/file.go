@@ -19,7 +19,8 @@ func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, er
 	}
 
 	if TimelineOf(h.Timeline) != f.Timeline {
-		return nil, fmt.Errorf("it is of another registry, or of another restore: node %.40q of country %.8q made it", h.Node, h.Country)
+		return nil, fmt.Errorf("it is of another registry, or of another restore: node %.40q of country %.8q made it",
+			h.Node, h.Country)
 	}
 	if h.After != f.After || h.Index != f.Last {
 		return nil, fmt.Errorf("it has the Raft entries %d to %d, which its name does not say: it was renamed", h.After+1, h.Index)

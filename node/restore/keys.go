@@ -32,8 +32,8 @@ func LogKeys(keys []string) KeySource {
 	}
 }
 
-// PolicyKeys is the source of the checkpoint keys in the registry's first policy, and in the restored policies that follow from it
-// by their signatures. The chain ends at a new operator's policy, for which only the root zone can vouch.
+// PolicyKeys is the source of the checkpoint keys in the registry's first policy, and in the restored policies that follow
+// from it by their signatures. The chain ends at a new operator's policy, for which only the root zone can vouch.
 func PolicyKeys(first *registry.Policy) KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys := slices.Clone(first.Checkpoint)

@@ -190,5 +190,6 @@ func (r *replayer) refuseKey(ctx context.Context, keys *keyring) error {
 				errUnknownKey, text, wire.Time(signers[i+1].before))
 		}
 	}
-	return fmt.Errorf("%w %s. If no trust file is left, and nobody else could write the files, add --unverified", errUnknownKey, text)
+	return fmt.Errorf("%w %s. If no trust file is left, and nobody else could write the files, add --unverified",
+		errUnknownKey, text)
 }

@@ -179,7 +179,8 @@ func TestRestoreEndsBeforeWriteThatNeedsCheckpoint(t *testing.T) {
 
 	f := c.restoreWith(c.logKey, first)
 	done, err := f.Run(t.Context())
-	if err != nil || done.Index != sealIndex || registry.Millis(done.Reached) != sealed || !strings.Contains(fmt.Sprint(done.Warnings), "left out: 2") {
+	if err != nil || done.Index != sealIndex || registry.Millis(done.Reached) != sealed ||
+		!strings.Contains(fmt.Sprint(done.Warnings), "left out: 2") {
 		t.Fatalf("got %+v, %v; want the index %d, and two writes left out", done, err, sealIndex)
 	}
 
@@ -210,7 +211,8 @@ func TestRestoreEndsAtSealWithinEntry(t *testing.T) {
 	f := c.restoreWith(c.logKey)
 	done, err := f.Run(t.Context())
 	published := c.store.Log().Published()
-	if err != nil || !done.Proved || f.store.NextPosition() != uint64(published.Size) || !strings.Contains(fmt.Sprint(done.Warnings), "left out: 1") {
+	if err != nil || !done.Proved || f.store.NextPosition() != uint64(published.Size) ||
+		!strings.Contains(fmt.Sprint(done.Warnings), "left out: 1") {
 		t.Errorf("got %+v, %v; want the %d entries of the last checkpoint", done, err, published.Size)
 	}
 }

@@ -82,7 +82,8 @@ func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
 // pollNodes calls ask for all peers in parallel, and then for the further nodes that their answers name. When every
 // node has answered or timed out, it returns the answers sorted by name. If a node admits this one, pollNodes returns
 // at once, with the answers unsorted.
-func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer, ask func(context.Context, peerrpc.Peer) Answer) (replies []Answer) {
+func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer,
+	ask func(context.Context, peerrpc.Peer) Answer) (replies []Answer) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	ctx, cancel := context.WithCancel(ctx)

@@ -16,7 +16,8 @@ import (
 // Visit sends a form, or GET without one. It follows no redirect, and returns the answer's body and location.
 func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body, location string) {
 	s.T.Helper()
-	c := &http.Client{Jar: jar, Timeout: Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	c := &http.Client{Jar: jar, Timeout: Timeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	var res *http.Response
 	var err error
 	if form == nil {

@@ -54,7 +54,8 @@ func (s *Site) NewKeys(names ...string) {
 func (s *Site) NewVault() (id string) {
 	s.T.Helper()
 	s.NewKeys("vault", "vault-sign")
-	id = s.Run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint https://vault.example/")
+	id = s.Run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider " +
+		"--endpoint https://vault.example/")
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	return id
 }
@@ -76,7 +77,8 @@ const PublicStrand = "--id purchases --path s/1 --visibility public --class Purc
 func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry.Digest) {
 	s.NewKeys(name)
 	id = s.Run("passport create --registry %s --rotation %s.pem", node, name)
-	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s", node, name, vault, PublicStrand, id))
+	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s",
+		node, name, vault, PublicStrand, id))
 }
 
 // Overview returns the output of dcann cluster status at n1.

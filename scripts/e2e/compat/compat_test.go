@@ -25,7 +25,8 @@ type version struct {
 	program string // its dcann
 }
 
-// TestRemovalsHaveUpgradeSteps fails if the previous release offers something that this tree lacks, unless an upgrade step names it.
+// TestRemovalsHaveUpgradeSteps fails if the previous release offers something that this tree lacks, unless an upgrade step
+// names it.
 func TestRemovalsHaveUpgradeSteps(t *testing.T) {
 	before := previousVersion(t)
 	after := version{name: "today", tree: e2e.Root(), program: proc.Binary(t)}

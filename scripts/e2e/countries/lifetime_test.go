@@ -379,7 +379,8 @@ func (f *lifetime) takeOver() {
 	f.first.client = rogue.Must(client.New(heir.url(), clientOptions))
 	f.restoreFrom(backup)
 
-	f.publish(f.entry("--successor heir/accreditation.pem --operator heir --contact heir --cosigner " + f.witness + " --registry " + heir.url()))
+	f.publish(f.entry("--successor heir/accreditation.pem --operator heir --contact heir --cosigner " + f.witness +
+		" --registry " + heir.url()))
 	f.awaitZone(heir)
 	f.submitPolicy("--successor")
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// TestPreviousRecipes runs the previous release's docs/recipes, unchanged, against today's servers. A company that has copied them
-// may upgrade its libraries before or after its servers, so those that use our libraries run with both releases of them.
+// TestPreviousRecipes runs the previous release's docs/recipes, unchanged, against today's servers. A company that has copied
+// them may upgrade its libraries before or after its servers, so those that use our libraries run with both releases of them.
 func TestPreviousRecipes(t *testing.T) {
 	t.Parallel()
 	previous, err := released.Last().Tree(t.Context())

@@ -126,7 +126,8 @@ func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
 	s.awaitRevoked()
 }
 
-// awaitRevoked waits until the shop is told that the first grant is revoked. It uses no wallet, which would repeat a lost revocation.
+// awaitRevoked waits until the shop is told that the first grant is revoked. It uses no wallet, which would repeat a lost
+// revocation.
 func (s *site) awaitRevoked() {
 	s.T.Helper()
 	s.Await(func() error {

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The commands of the previous release work against today's node. fill creates the records, among them Alice's passport, which was
-// recovered from a theft and has a vault whose endpoint has changed.
+// The commands of the previous release work against today's node. fill creates the records, among them Alice's passport, which
+// was recovered from a theft and has a vault whose endpoint has changed.
 func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 	s := previousSite(t)
 	s.Program = s.current
@@ -93,8 +93,8 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	s.expectRegistryWorks(r)
 }
 
-// Below cluster version 8, nodes of both releases apply an entry with a bad signature, so they stay equal. From version 8 on, they
-// reject one.
+// Below cluster version 8, nodes of both releases apply an entry with a bad signature, so they stay equal. From version 8 on,
+// they reject one.
 func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 	s := previousSite(t)
 	s.current = proc.Binary(t, "chaos")

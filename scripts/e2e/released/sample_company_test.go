@@ -33,7 +33,8 @@ func (s *site) storeConnector() {
 // openConnector runs a connector on the stored rows, and another on the backup.
 func (s *site) openConnector() {
 	// The connector has another address in this run, so its domain is updated and accredited again.
-	s.Run("org update --yes --key connector/rotation.pem --domain %s %s", sitetest.Localhost(s.text("connector address")), s.text("connector"))
+	s.Run("org update --yes --key connector/rotation.pem --domain %s %s",
+		sitetest.Localhost(s.text("connector address")), s.text("connector"))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", s.text("connector"))
 	s.Run("connector restore --config connector/connector.yaml --data restored connector.backup")
 	webhook := s.RefuseWebhooks(s.text("application"))
@@ -51,7 +52,8 @@ func (s *site) openConnector() {
 	}
 }
 
-// expectLoginRequirements checks that the stored application begins a login with what its settings require, and with nothing less.
+// expectLoginRequirements checks that the stored application begins a login with what its settings require, and with nothing
+// less.
 func (s *site) expectLoginRequirements() {
 	s.T.Helper()
 	authorize := "http://" + sitetest.Localhost(s.text("connector address")) + "/authorize?" + url.Values{

@@ -37,7 +37,8 @@ func storeZone(s *site) {
 // from the files of the release.
 func openZone(s *site) {
 	for _, c := range []string{"xa", "xb"} {
-		s.Save(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s", c, s.text(c+" cosigner")))
+		s.Save(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s",
+			c, s.text(c+" cosigner")))
 	}
 	s.Run("zone propose --dir zone --renew --country xa.json --country xb.json --auditor %s --reason moved --decision 2 --out second.json",
 		s.text("auditor cosigner"))

@@ -159,8 +159,8 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	})
 }
 
-// A gate without digests answers 500 both for a damaged file and for an outage. If every read fails, the move assumes an outage. If
-// only one fails, it reports that file as damaged.
+// A gate without digests answers 500 both for a damaged file and for an outage. If every read fails, the move assumes an
+// outage. If only one fails, it reports that file as damaged.
 func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

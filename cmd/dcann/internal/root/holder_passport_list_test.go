@@ -97,7 +97,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 		t.Errorf("passport show printed %s, %v: expected no public strand, and purchases at Vault One as granted", text, err)
 	}
 
-	h.expectExit(program.ExitRefused, "it has purchases", h.onNewDevice("strand", "remove", "--yes", "--key", h.file("safe"), "--id", "x", h.id)...)
+	h.expectExit(program.ExitRefused, "it has purchases",
+		h.onNewDevice("strand", "remove", "--yes", "--key", h.file("safe"), "--id", "x", h.id)...)
 	h.expectExit(program.ExitOK, "to be signed: strand purchases at Vault One removed",
 		h.onNewDevice("strand", "remove", "--yes", "--key", h.file("safe"), "--id", "purchases", h.id)...)
 	h.expectStdout("[]", "strand", "list", "-o", "json", "--key", h.file("safe"), h.id)

@@ -141,7 +141,8 @@ func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
 			if states, _ := filepath.Glob(dir + "/*/state*"); code != program.ExitOK && len(states) > 0 {
 				t.Errorf("restore %s: the refusal has left %s", line, states)
 			}
-			if want := `dcann_rehearsal_key_checked{server="registry"} ` + test.metric; test.metric != "" && !bytes.Contains(n.read(metrics), []byte(want)) {
+			want := `dcann_rehearsal_key_checked{server="registry"} ` + test.metric
+			if test.metric != "" && !bytes.Contains(n.read(metrics), []byte(want)) {
 				t.Errorf("restore %s: the metrics lack %s", line, want)
 			}
 		}

@@ -68,7 +68,8 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
 		p.runLine("org accredit --same-owner --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
 			"attestor, provider  <- CHANGED", "the domain is confirmed", `looks like that of "Harbour"`)
-		p.runLine("sign --yes --key ./safe.pem --out ./signed ./decision").expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
+		p.runLine("sign --yes --key ./safe.pem --out ./signed ./decision").
+			expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
 		p.expectShown("Vault", "active, epoch 1")
 
 		// The only write is the pair, at the agreed time. Its answer is lost.

@@ -53,7 +53,8 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 
 	accept := []string{"strand", "accept", "--any-path", "--key", p.file("Vault sign")}
 	p.expectExit(program.ExitUsage, "add --provider", append(accept, list)...)
-	p.expectExit(program.ExitUsage, "does not list the key", "strand", "accept", "--any-path", "--key", p.file("owner"), "--provider", vault, list)
+	p.expectExit(program.ExitUsage, "does not list the key",
+		"strand", "accept", "--any-path", "--key", p.file("owner"), "--provider", vault, list)
 
 	// The first write is rate-limited.
 	var limited atomic.Bool

@@ -37,7 +37,8 @@ func (n note) aboutIdentityOf(e *accreditation.Entry) bool {
 	if err != nil || op.Record == nil {
 		return true // a damaged note must not silence an alarm
 	}
-	return op.Record.SameIdentity(&registry.Record{Name: e.Name, LEI: e.LEI, Jurisdiction: e.Jurisdiction, Roles: e.Roles, Domain: e.Domain})
+	identity := registry.Record{Name: e.Name, LEI: e.LEI, Jurisdiction: e.Jurisdiction, Roles: e.Roles, Domain: e.Domain}
+	return op.Record.SameIdentity(&identity)
 }
 
 // notes keeps all notes. Its one bucket maps an organisation's identifier to a JSON array of them, newest first.

@@ -276,7 +276,8 @@ func (s *story) passportMoves(ctx context.Context) error {
 		return err
 	}
 
-	if _, err := s.inSecond(ctx, "passport", "move", "--yes", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob)); err != nil {
+	move := []string{"passport", "move", "--yes", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob)}
+	if _, err := s.inSecond(ctx, move...); err != nil {
 		return err
 	}
 

@@ -62,7 +62,8 @@ func (r *role) Warnings(s *server.Settings) []string {
 	}
 
 	name := filepath.Base(r.revocationsPath(s))
-	return []string{"the revocation journal is in the data directory, so restoring a copy of that directory revives revoked grants: " +
+	return []string{"the revocation journal is in the data directory, " +
+		"so restoring a copy of that directory revives revoked grants: " +
 		"stop the gate, name a file in another directory in the setting revocations, " +
 		"and move the files " + name + ", " + name + ".seen and " + name + ".origin there"}
 }

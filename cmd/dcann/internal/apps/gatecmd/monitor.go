@@ -83,7 +83,8 @@ func newMonitor(env *server.Env) *monitor {
 
 func rotationGauge(g *gate.Gate) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_gate_rotation_keys_changed",
-		Help: "1 for 72 hours after a change of the provider's rotation keys."}, func() float64 { return server.OneIf(g.RotationKeysChanged()) })
+		Help: "1 for 72 hours after a change of the provider's rotation keys."},
+		func() float64 { return server.OneIf(g.RotationKeysChanged()) })
 }
 
 // count implements gate.Config.OnAnswer.

@@ -225,7 +225,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		case g.Status != string(grant.KeyGone):
 		case !p.Recovery.CanKeep(g):
 			s.Say("a grant to %s, dated %s, cannot be kept, because its strand is no longer at %s. To share again, approve a new "+
-				"request of that company. To end this grant: dcann grant revoke %s", g.Company, g.Issued.Format(time.RFC3339), g.Vault, short(g))
+				"request of that company. To end this grant: dcann grant revoke %s",
+				g.Company, g.Issued.Format(time.RFC3339), g.Vault, short(g))
 		default:
 			s.Say("a grant to %s, dated %s, has stopped working. A thief may have signed it, so renew it only if you gave it: "+
 				"dcann grant renew %s", g.Company, g.Issued.Format(time.RFC3339), short(g))

@@ -134,8 +134,8 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 	return p, nil
 }
 
-// Resolve returns a proved record, also one that is gone. It waits until the record's last changes are published, but for no others.
-// It tries again for so long if no node answers.
+// Resolve returns a proved record, also one that is gone. It waits until the record's last changes are published, but for no
+// others. It tries again for so long if no node answers.
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}

@@ -28,8 +28,8 @@ func IsActive(ctx context.Context, c *client.Client, id registry.ID) (bool, erro
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnOfOutage calls Warn if next makes an active organisation pending, and reports whether it does. gentler says how to avoid the
-// outage.
+// WarnOfOutage calls Warn if next makes an active organisation pending, and reports whether it does. gentler says how to avoid
+// the outage.
 func (p *Prompt) WarnOfOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
 	gentler string) (bool, error) {
 	if !ChangesIdentity(history, next) {

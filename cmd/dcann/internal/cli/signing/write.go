@@ -154,8 +154,8 @@ func Wallet(s *program.Session) *wallet.Wallet {
 	}
 }
 
-// unkept refuses to send a granted strand that cannot be saved in the wallet directory. With --yes, and without --wallet, the strand
-// is sent with a warning.
+// unkept refuses to send a granted strand that cannot be saved in the wallet directory. With --yes, and without --wallet, the
+// strand is sent with a warning.
 func unkept(s *program.Session, d registry.Disclosure, cause error) error {
 	flags := s.Command.Flags()
 	refusal := program.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+

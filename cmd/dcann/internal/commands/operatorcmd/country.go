@@ -90,7 +90,8 @@ zone. The command works offline.`,
 	f.StringArrayVar(&i.members, "member", nil, "a board member, `NAME=KEY`, with the key from dcann zone key; at least three")
 	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; can be repeated")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
-	f.BoolVar(&i.manualFounding, "manual-founding", false, "make empty nodes wait for dcann cluster found, or for a restore (default: true for a real country)")
+	f.BoolVar(&i.manualFounding, "manual-founding", false,
+		"make empty nodes wait for dcann cluster found, or for a restore (default: true for a real country)")
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }

@@ -351,7 +351,8 @@ func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string
 		fmt.Fprintf(w, "Wrote the configuration and keys for country %s to %s. Nodes: %s.\nStart the nodes in any order, and use the same commands to restart them:\n\n%s",
 			d.Country, d.Dir, strings.Join(names, ", "), &starts)
 		if d.waitsForFounding() && d.founder(plan[0].Name) {
-			fmt.Fprintf(w, "\nIf the registry is new, bootstrap it once all voters run. Otherwise run dcann restore before you start them:\n\n"+
+			fmt.Fprintf(w, "\nIf the registry is new, bootstrap it once all voters run. "+
+				"Otherwise run dcann restore before you start them:\n\n"+
 				"  dcann cluster found --config %s\n", asked)
 		}
 		if joins.Len() > 0 {

@@ -49,7 +49,8 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 		if !done.Proved {
 			summary += "; key not checked, so a forged backup would pass: give --trust"
 		}
-		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.LastWrite).Time(), MaxAge: backups.MaxIncrementalAge}
+		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.LastWrite).Time(),
+			MaxAge: backups.MaxIncrementalAge}
 		return backups.Findings{Summary: summary, Details: found, Points: []backups.RecoveryPoint{point}, KeyChecked: &done.Proved}, nil
 	})
 }

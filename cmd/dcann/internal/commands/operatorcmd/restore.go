@@ -65,7 +65,8 @@ To add a node to a running cluster, you need no backup: joining copies all data.
 	f.StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
 	f.StringArrayVar(&o.changes, "changes", nil, "also use the files in this `directory` or bucket; can be repeated")
 	f.BoolVar(&o.noChanges, "no-changes", false, "restore the named backup alone, without the change files beside it")
-	f.StringVar(&a.TrustFile, "trust", "", "trust `file` that the registry had published, or the keys from its log lines, separated by commas")
+	f.StringVar(&a.TrustFile, "trust", "",
+		"trust `file` that the registry had published, or the keys from its log lines, separated by commas")
 	f.BoolVar(&o.unverified, "unverified", false, "restore files that no trusted checkpoint proves; they may be forged")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -181,7 +182,8 @@ func (o *restoreOptions) sayReach(a *program.Session, done restore.Result) {
 	a.Say("%s", reach)
 
 	if done.LastWrite > done.Reached {
-		a.Say("that is the time of the last checkpoint. Later entries, up to %s, are restored too, but nothing proves that they are complete",
+		a.Say("that is the time of the last checkpoint. "+
+			"Later entries, up to %s, are restored too, but nothing proves that they are complete",
 			done.LastWrite)
 	}
 	if !done.Proved && o.unverified {

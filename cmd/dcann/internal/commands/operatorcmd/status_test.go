@@ -38,7 +38,8 @@ func TestStatusOfALeader(t *testing.T) {
 	now := int64(0)
 	var out strings.Builder
 	writeOverview(&out, wire.Overview{Node: "n1", Leader: "n1", Term: 1 << 62, Commit: 9, ClusterVersion: 1, Nodes: []wire.NodeStatus{
-		{Name: "n1", Voter: true, Leader: true, Heard: &now, Applied: 9, Last: 9, LastTerm: 1 << 62, MaxClusterVersion: 1, Version: "v1", Healthy: true},
+		{Name: "n1", Voter: true, Leader: true, Heard: &now, Applied: 9, Last: 9, LastTerm: 1 << 62,
+			MaxClusterVersion: 1, Version: "v1", Healthy: true},
 		{Name: "n2", Address: "a:2", Voter: true},
 	}})
 

@@ -16,8 +16,8 @@ import (
 // operation, so the first group matches the start of a DID.
 var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-z0-9]*)`)
 
-// reviewedHeads returns the IDs in a row that name the version of the record which was reviewed. Each must equal the current head.
-// lost reports that the row should have one, but has none.
+// reviewedHeads returns the IDs in a row that name the version of the record which was reviewed. Each must equal the current
+// head. lost reports that the row should have one, but has none.
 //
 // Without the heading, those are all IDs in the row. One match would not be enough: the contact is the applicant's own text, and
 // can be the ID of a change that it has signed in advance.

@@ -41,7 +41,8 @@ func (o *statusOptions) add(f *pflag.FlagSet) {
 	f.StringVar(&o.keyFile, "accreditation-key", "", "the registry's accreditation key file")
 	f.StringVar(&o.reason, "reason", "", "reason for the decision; this is public")
 	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged; initially 1)")
-	f.BoolVar(&o.sameOwner, "same-owner", false, "the owner is the same despite a new name, LEI or jurisdiction, so its grants continue")
+	f.BoolVar(&o.sameOwner, "same-owner", false,
+		"the owner is the same despite a new name, LEI or jurisdiction, so its grants continue")
 }
 
 const ownerHelp = `If the name, LEI or jurisdiction has changed, you must say whether the owner is the same. Pass
@@ -53,11 +54,13 @@ func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
 	epoch := max(1, asked.Accreditation.Epoch)
 	switch {
 	case o.sameOwner && o.epoch > epoch:
-		return program.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them", epoch, o.epoch)
+		return program.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them",
+			epoch, o.epoch)
 	case o.sameOwner || o.epoch != 0 || !asked.MayBeSold():
 		return nil
 	}
-	return fmt.Errorf("%s, so nothing is signed until you say whether its owner is the same: accredit it individually with --same-owner, "+
+	return fmt.Errorf("%s, so nothing is signed until you say whether its owner is the same: "+
+		"accredit it individually with --same-owner, "+
 		"or after a sale with --epoch %d, which permanently ends its grants", asked.SaleSigns(), epoch+1)
 }
 
@@ -210,7 +213,8 @@ func (o *statusOptions) warnOfLoss(epoch uint64) bool {
 		o.prompt.Warn("a revocation is final. The organisation must register anew, and its customers must move their "+
 			"strands and sign new grants", "to stop it in a way that can be undone, use --status suspended")
 	case registry.OrgSuspended:
-		o.session.Say("until the suspension is lifted, its customers' vaults cannot be found, and its grants and attestations do not count")
+		o.session.Say("until the suspension is lifted, its customers' vaults cannot be found, " +
+			"and its grants and attestations do not count")
 	default:
 		return endsGrants
 	}

@@ -21,7 +21,8 @@ import (
 // NewStrandAcceptCommand returns dcann strand accept.
 func NewStrandAcceptCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
-		Use:   "accept --key FILE [--id NAME | --strand STRAND] (--path PATH | --path-column NAME | --any-path) [--provider DID] (DID… | LIST | -)",
+		Use: "accept --key FILE [--id NAME | --strand STRAND] (--path PATH | --path-column NAME | --any-path) " +
+			"[--provider DID] (DID… | LIST | -)",
 		Short: "confirm that you host a strand, as its provider",
 		Long: `Signs a statement that the provider hosts this strand, using a key from the provider's record. The
 strand then resolves to the provider's endpoint. dcann gate does this automatically.

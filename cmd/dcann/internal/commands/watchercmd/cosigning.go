@@ -70,5 +70,6 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 	}
 	p.readiness.setLogs(c.Trust)
 	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.readiness.collect))
-	return w, &server.Parts{Public: w.Handler(), Ready: p.readyWithTrust, Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
+	return w, &server.Parts{Public: w.Handler(), Ready: p.readyWithTrust,
+		Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
 }

@@ -75,7 +75,8 @@ func (o *entryOptions) add(f *pflag.FlagSet) {
 	f.StringVar(&o.dir, "cluster", "", "directory created by dcann cluster init")
 	f.StringVar(&o.entry.Operator, "operator", "", "name of the registry's operator")
 	f.StringVar(&o.entry.Contact, "contact", "", "the operator's contact address")
-	f.StringSliceVar(&o.entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: from their addresses and certificates)")
+	f.StringSliceVar(&o.entry.Endpoints, "endpoint", nil,
+		"base `URL`s of the nodes (default: from their addresses and certificates)")
 	f.StringVar(&o.cosigner, "cosigner", "",
 		"the witness that this country runs for the others: `KEY@URL`, with the key from dcann witness key")
 	f.StringVar(&o.successor, "successor", "",

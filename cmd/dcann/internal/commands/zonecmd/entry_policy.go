@@ -55,9 +55,10 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 	return &p.Policy, p.CheckAgain(p.Version)
 }
 
-// addPolicyKeys gives an entry the accreditation keys of the registry's current policy, and drops the keys that only earlier policies
-// had. If it cannot verify that policy, the country keeps the keys in the root zone. Only a chain of signed policies can add or remove
-// a key. Otherwise an intruder on one node could get a key into the root zone, or stop all lookups by getting one out.
+// addPolicyKeys gives an entry the accreditation keys of the registry's current policy, and drops the keys that only earlier
+// policies had. If it cannot verify that policy, the country keeps the keys in the root zone. Only a chain of signed policies
+// can add or remove a key. Otherwise an intruder on one node could get a key into the root zone, or stop all lookups by
+// getting one out.
 func addPolicyKeys(ctx context.Context, s *program.Session, entry *board.Entry, root policyRoot, epoch uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {

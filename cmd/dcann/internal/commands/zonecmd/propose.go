@@ -50,7 +50,8 @@ func (c *changes) add(f *pflag.FlagSet) {
 	f.StringArrayVar(&c.auditors, "auditor", nil, "a recognised auditor: `KEY@URL`, with the key from dcann witness key")
 	f.IntVar(&c.quorum.Witnesses, "need-witnesses", 0, "number of other countries that must cosign a log")
 	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "number of auditors that must cosign a log")
-	f.StringVar(&c.why.Decision, "decision", "", "reference to the board's decision, such as its minutes; for a status, a log or its new key")
+	f.StringVar(&c.why.Decision, "decision", "",
+		"reference to the board's decision, such as its minutes; for a status, a log or its new key")
 	f.StringVar(&c.why.Reason, "reason", "", "reason for a country's status")
 }
 

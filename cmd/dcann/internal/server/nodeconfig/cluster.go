@@ -23,7 +23,8 @@ func (s *Settings) addCluster(f *pflag.FlagSet) {
 	f.StringVar(&c.NodeKey, "node-key", "", "PEM private key for --node-cert, mode 0600")
 	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the CA that issues all node certificates; reloaded when they change")
 	f.BoolVar(&c.Replica, "replica", false, "run as a read replica, which has all data and serves reads, but never votes")
-	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "remove a voter that is unreachable this long, if three voters remain (default never)")
+	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0,
+		"remove a voter that is unreachable this long, if three voters remain (default never)")
 	f.DurationVar(&c.ElectionTimeout, "election-timeout", 0, "how long to wait for the leader before starting an election (default 500ms)")
 }
 

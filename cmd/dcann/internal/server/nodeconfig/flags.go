@@ -73,8 +73,8 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	s.Backups.Add(f)
 	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
 
-	process.Annotate(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
-		"node-ca", "ca", "ready-file")
+	process.Annotate(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key",
+		"node-cert", "node-key", "node-ca", "ca", "ready-file")
 	process.Annotate(f, process.IsSocket, "admin")
 	process.Alias(f, "listen", "http")
 
