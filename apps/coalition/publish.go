@@ -234,19 +234,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 		return nil, err
 	}
 
-	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
-		return nil, err
-	}
-	text, err := table.Sign(c.Signer)
-	if err != nil {
-		return nil, err
-	}
-
-	r := release{period.Name, period.End, c.Questions.Digest, text}
-	if err := c.store.release(ctx, period.Start, r); err != nil {
-		return nil, errors.Join(errStore, err)
-	}
-	if err := c.serve(&r); err != nil {
+	if err := c.releaseTable(ctx, period, table); err != nil {
 		return nil, err
 	}
 
@@ -254,6 +242,23 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	c.unread = nil
 	c.Log.Info("published", "period", period.Name) // no exact numbers, because logs are shipped elsewhere
 	return count, nil
+}
+
+// releaseTable adds noise to a table of exact counts, and then signs, stores and serves it.
+func (c *Coalition) releaseTable(ctx context.Context, period compare.Period, table *compare.Table) error {
+	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
+		return err
+	}
+	text, err := table.Sign(c.Signer)
+	if err != nil {
+		return err
+	}
+
+	r := release{period.Name, period.End, c.Questions.Digest, text}
+	if err := c.store.release(ctx, period.Start, r); err != nil {
+		return errors.Join(errStore, err)
+	}
+	return c.serve(&r)
 }
 
 // load reads the newest table from the store. The table in memory can be out of date, because a commit that returned an

@@ -68,6 +68,8 @@ func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, 
 	return answer, nil
 }
 
+const noAction = "" // makes Authorize check only that the grant is valid
+
 // forGrant authenticates the grantee of a grant, and adds to answer what the grant allows now.
 func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, answer *vault.Token) (jws.Multikey, error) {
 	var row rows.Grant
@@ -98,8 +100,6 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 		return "", grant.CheckScope(&row.Content, &grant.Facts{Deposit: row.Deposit})
 	}
 
-	const noAction = "" // makes Authorize check only that the grant is valid
-
 	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
 	// The row of an erased holder's grant has no paths either, and Authorize reports how it has ended.
 	if len(row.Content.Paths) == 0 {
@@ -111,13 +111,24 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 		return key, nil
 	}
 
-	// List the strands that the grant allows now. The request fails only if it allows none.
-	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
-	if len(row.Content.Shapes) > 0 || len(row.Content.Class) > 1 {
+	detail, err := tk.allowedNow(ctx, name, key, &row.Content, req.Issuer)
+	if err != nil {
+		return "", err
+	}
+	answer.Grant = signed.Grant
+	answer.Details = []vault.Detail{detail}
+	return key, nil
+}
+
+// allowedNow lists the strands that a grant allows now. It fails only if the grant allows none.
+func (tk *Service) allowedNow(ctx context.Context, name grant.Name, key jws.Multikey, content *grant.Content,
+	issuer string) (vault.Detail, error) {
+	detail := vault.Detail{Type: grant.DetailType, Actions: content.Actions}
+	if len(content.Shapes) > 0 || len(content.Class) > 1 {
 		detail.Classes = map[string][]string{} // tell the client which classes of data each location has
 	}
 	var refusal error
-	for _, path := range row.Content.Paths {
+	for _, path := range content.Paths {
 		thisPath := func([]string) string { return path }
 		a, err := tk.Access.Authorize(ctx, name, key, noAction, thisPath)
 		if err != nil {
@@ -125,7 +136,7 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 			continue
 		}
 
-		location := req.Issuer + path + "/"
+		location := issuer + path + "/"
 		detail.Locations = append(detail.Locations, location)
 		for _, s := range a.Facts.Strands {
 			if detail.Classes != nil && s.In(a.Facts.Holder.Record) {
@@ -135,11 +146,9 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 	}
 
 	if detail.Locations == nil {
-		return "", refusal
+		return vault.Detail{}, refusal
 	}
-	answer.Grant = signed.Grant
-	answer.Details = []vault.Detail{detail}
-	return key, nil
+	return detail, nil
 }
 
 // authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.

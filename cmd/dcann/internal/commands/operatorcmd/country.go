@@ -101,26 +101,9 @@ func (i *countryInit) run(s *program.Session) error {
 	if err != nil {
 		return program.Usage(err)
 	}
-	code, err := input.Country(i.code)
+	code, err := i.readFlags(s)
 	if err != nil {
-		return program.Usagef("--country: %w", err)
-	}
-	if doubt := input.Doubt(code); doubt != "" {
-		s.Say("WARNING: %s", doubt)
-	}
-
-	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
-	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
-		return program.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
-	}
-	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
 		return err
-	}
-	if len(i.servers) < 3 {
-		s.Say("one failed server would stop this country's registry: for production, give --node three times")
-	}
-	if !s.Command.Flags().Changed("manual-founding") {
-		i.manualFounding = !code.UserAssigned()
 	}
 
 	plan := nodesOf(i.servers)
@@ -170,6 +153,32 @@ func (i *countryInit) run(s *program.Session) error {
 			fmt.Fprintln(w, "Once all nodes run, on one of their servers: dcann cluster found --config /etc/dcann/node.yaml")
 		}
 	})
+}
+
+// readFlags validates and completes the flags, and returns the country.
+func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
+	code, err := input.Country(i.code)
+	if err != nil {
+		return "", program.Usagef("--country: %w", err)
+	}
+	if doubt := input.Doubt(code); doubt != "" {
+		s.Say("WARNING: %s", doubt)
+	}
+
+	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
+	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
+		return "", program.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
+	}
+	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
+		return "", err
+	}
+	if len(i.servers) < 3 {
+		s.Say("one failed server would stop this country's registry: for production, give --node three times")
+	}
+	if !s.Command.Flags().Changed("manual-founding") {
+		i.manualFounding = !code.UserAssigned()
+	}
+	return code, nil
 }
 
 // addServers adds the settings and keys of all servers to d, and returns the keys by their paths.

@@ -73,10 +73,8 @@ A gate does this automatically.`,
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
 	s := opts.Session
-	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
-		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
-	if !slices.ContainsFunc(changes, opts.flags.Changed) {
-		return program.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
+	if err := opts.requireChange(); err != nil {
+		return err
 	}
 
 	keys, _, err := s.Keyring().Rotation(opts.rotation)
@@ -141,6 +139,16 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		s.Say("%s", note)
 	}
 	sayHowToConfirm(s, id, domain)
+	return nil
+}
+
+// requireChange refuses an update without a flag that changes the record.
+func (o *updateOptions) requireChange() error {
+	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
+		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
+	if !slices.ContainsFunc(changes, o.flags.Changed) {
+		return program.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
+	}
 	return nil
 }
 
