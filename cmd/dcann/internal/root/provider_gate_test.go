@@ -178,8 +178,10 @@ func TestGateWithLostJournalRequiresAcceptLoss(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
 		f.stop(syscall.SIGTERM)
+		f.resultOf("config check %s", f.config).expect(program.ExitOK, "!refuse to start")
 
 		f.check(os.Rename(f.file("revocations"), f.file("elsewhere")))
+		f.resultOf("config check %s", f.config).expect(program.ExitOK, "does not exist, so the gate will refuse to start")
 		f.expectGate(program.ExitUsage, "correct the setting revocations")
 		hint := regexp.MustCompile(`--accept-loss ([^\s,]+)`).FindStringSubmatch(f.expectGate(program.ExitUsage, "does not exist"))
 		f.start("--accept-loss", hint[1])

@@ -32,7 +32,11 @@ func (s *Settings) problems() []error {
 	all := []error{key, s.Role.Load(s), s.common.CheckLog(), registries, s.Backups.Check(),
 		process.CheckCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
 
-	for _, warning := range s.warnings() {
+	warnings := s.warnings()
+	if role, ok := s.Role.(Forecaster); ok {
+		warnings = append(warnings, role.Forecast(s)...)
+	}
+	for _, warning := range warnings {
 		all = append(all, process.Warning(warning))
 	}
 	return all

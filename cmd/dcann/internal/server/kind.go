@@ -77,6 +77,12 @@ type Warner interface {
 	Warnings(*Settings) []string
 }
 
+// Forecaster is a Role whose Open can refuse its settings, depending on data that dcann config check does not open.
+type Forecaster interface {
+	// Forecast returns a warning for each likely refusal. Only dcann config check calls it.
+	Forecast(*Settings) []string
+}
+
 // Env is what a Role gets when it is opened.
 type Env struct {
 	*Settings
