@@ -79,7 +79,11 @@ func runVerify(opts *verifyOptions) error {
 	var all []render.ProvedView
 	var grants []*grant.Grant
 	for _, file := range opts.files {
-		b, g, err := readBundleOrGrant(s, file)
+		text, err := readArgument(s, file)
+		if err != nil {
+			return err
+		}
+		b, g, err := parseBundleOrGrant(text)
 		if err != nil {
 			return fmt.Errorf("%.200s: %w", file, err)
 		}
@@ -184,18 +188,16 @@ func checkAgreement(a, b verified) error {
 	return nil
 }
 
-// readBundleOrGrant reads an argument, and returns either a bundle or a grant.
-func readBundleOrGrant(s *program.Session, arg string) (_ *proof.Bundle, _ *grant.Grant, err error) {
-	var text []byte
+// readArgument returns the text of an argument, which is a grant or names a file. Its errors name that file.
+func readArgument(s *program.Session, arg string) ([]byte, error) {
 	if token := input.Token(arg); strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token {
-		text = []byte(token)
-	} else {
-		text, err = s.ReadBundleOrGrant(s.Command.Context(), arg)
+		return []byte(token), nil
 	}
-	if err != nil {
-		return nil, nil, err
-	}
+	return s.ReadBundleOrGrant(s.Command.Context(), arg)
+}
 
+// parseBundleOrGrant returns either a bundle or a grant.
+func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	if plain, err := input.JSON(text); err == nil { // otherwise the parser says what is wrong
 		text = plain
 	}
