@@ -169,9 +169,10 @@ func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[reg
 	return names
 }
 
-// Undoable reports whether the record's deactivation can still be undone.
+// Undoable reports whether the record's deactivation or move can still be undone.
 func (p recordPage) Undoable() bool {
-	return p.Status == registry.Deactivated && time.Now().Before(p.FinalAt.Millis().Time())
+	isMoving := p.Status == registry.Active && p.To != ""
+	return (p.Status == registry.Deactivated || isMoving) && time.Now().Before(p.FinalAt.Millis().Time())
 }
 
 // StaleProvider reports whether a provider's endpoints come from an earlier proof, because its country is unreachable.
