@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -17,11 +18,13 @@ import (
 
 // Page is what a customer sees. The zero Page invites the customer to connect a passport.
 type Page struct {
-	Vault string // the vault that the shop has read; empty if it has read nothing
-	Err   error  // why the step has failed
-	Step  Step
-	Row   string // the URL of the shop's entry in the customer's wallet
-	Hint  string // shown if the customer has no purchases yet, and the grant would cover imported ones
+	Vault   string // the vault that the shop has read; empty if it has read nothing
+	Country string // that of Vault, in lower case
+
+	Err  error // why the step has failed
+	Step Step
+	Row  string // the URL of the shop's entry in the customer's wallet
+	Hint string // shown if the customer has no purchases yet, and the grant would cover imported ones
 
 	Purchases  []Purchase
 	Since      string // the first month granted; empty if the grant covers all months
@@ -72,6 +75,9 @@ func (p Page) Status() int {
 	}
 	return http.StatusForbidden
 }
+
+// VaultName returns the vault with its country, as the page shows it.
+func (p Page) VaultName() string { return p.Vault + " in " + strings.ToUpper(p.Country) }
 
 // Summary says how many records the shop has read.
 func (p Page) Summary() string {

@@ -166,6 +166,7 @@ func (s *Shop) purchasesPage(ctx context.Context, access *company.Access) (Page,
 		return Page{}, err
 	}
 	page.Vault = s.vaultOf(ctx, access.Grant())
+	page.Country = string(access.Grant().Aud.Country())
 	page.Row = s.Wallet + "#/company/" + string(access.Grant().Grantee.ID)
 	return page, nil
 }
@@ -210,11 +211,11 @@ func (s *Shop) keep(id string, v visit) {
 	s.visits[id] = v
 }
 
-// vaultOf returns the name and country of a grant's provider, or else its identifier.
+// vaultOf returns the name of a grant's provider, or else its identifier.
 func (s *Shop) vaultOf(ctx context.Context, g *grant.Grant) string {
 	p := resolver.Party(s.Resolver.Find(ctx, string(g.Aud), resolver.Query{RecordOnly: true}))
 	if p.Record == nil {
 		return string(g.Aud)
 	}
-	return fmt.Sprintf("%s in %s", p.Record.Name, g.Aud.Country())
+	return p.Record.Name
 }

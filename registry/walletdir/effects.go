@@ -60,9 +60,10 @@ func (inv *Inventory) Did(seq uint64) Effects {
 	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
 }
 
-// Public describes an operation's effects for a reader who does not own the record. It names no strand.
+// Public describes an operation's effects for a reader who does not own the record. It names no strand, and
+// writes countries in upper case, as web pages do.
 func Public(history *registry.Replay, seq uint64) []string {
-	e := (&Inventory{History: history}).Did(seq)
+	e := (&Inventory{History: history, upperCase: true}).Did(seq)
 	for i := range e {
 		switch e[i].Text {
 		case unnamedChange:
@@ -96,7 +97,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	case registry.Erase:
 		e.add(true, "%s permanently erased, including its history and strands", l.Kind)
 	case registry.Transfer:
-		e.add(true, "move to country %s started: the passport cannot be changed until it arrives there", op.To)
+		e.add(true, "move to country %s started: the passport cannot be changed until it arrives there", inv.country(op.To))
 	case registry.Recover:
 		all := inv.History.Operations()
 		at := slices.IndexFunc(all, func(o registry.Accepted) bool { return o.Operation.Name == op.Undo })
@@ -109,10 +110,17 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	e.rotation(before.Rotation, op.Record.Rotation)
 	e.listed(before, op.Record, inv.thefts(op))
 	if l.Kind == registry.Organisation {
-		e.organisation(before, op.Record, inv.restoresIdentity(op))
+		e.organisation(before, op.Record, inv.restoresIdentity(op), inv.country)
 		return e
 	}
 	return append(e, inv.strandEffects(before.Strands, op, complete)...)
+}
+
+func (inv *Inventory) country(c registry.Country) string {
+	if inv.upperCase {
+		return strings.ToUpper(string(c))
+	}
+	return string(c)
 }
 
 // without returns the elements of a that b lacks.

@@ -74,7 +74,7 @@ func (inv *Inventory) restoresIdentity(op registry.Content) bool {
 const identityChanged = "identity changed: the organisation is not active until the new identity is accredited; meanwhile, " +
 	"grants to it are paused, and the strands in its vault show no endpoints"
 
-func (e *Effects) organisation(before, after *registry.Record, restoresIdentity bool) {
+func (e *Effects) organisation(before, after *registry.Record, restoresIdentity bool, country func(registry.Country) string) {
 	member := func(name string, of func(*registry.Record) string) {
 		switch was, is := of(before), of(after); {
 		case was == is:
@@ -86,7 +86,7 @@ func (e *Effects) organisation(before, after *registry.Record, restoresIdentity 
 	}
 
 	member("name", func(r *registry.Record) string { return r.Name })
-	member("jurisdiction", func(r *registry.Record) string { return string(r.Jurisdiction) })
+	member("jurisdiction", func(r *registry.Record) string { return country(r.Jurisdiction) })
 	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
 	member("domain", func(r *registry.Record) string { return r.Domain })
 	member("LEI", func(r *registry.Record) string { return r.LEI })

@@ -27,6 +27,8 @@ type Inventory struct {
 	dir     wallet.Dir
 	strands map[registry.Digest]registry.Disclosure
 	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until Fetch has succeeded
+
+	upperCase bool // for the codes of countries in effects
 }
 
 // NewInventory returns an Inventory with the strands from a verified history, from dir, and from the argument more. dir may be

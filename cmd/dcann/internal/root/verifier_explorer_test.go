@@ -158,6 +158,21 @@ func TestExplorerShowsChangesThatAreNotFinal(t *testing.T) {
 	})
 }
 
+func TestExplorerHistoryWritesCountriesInUpperCase(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		id := a.apply("Bank")
+		a.update(id, "--jurisdiction", "it")
+		a.mustRun("prove", id)
+		a.explore(id, "to IT", "!to it ")
+
+		e := newEmigrant(t, "xa", "xb")
+		e.runLine("passport move --yes --key ./phone --to xb %s", e.id)
+		e.runLine("prove %s", e.id)
+		browse(t, e.urls["xa"]+"/explorer/record?id="+string(e.id), nil, http.StatusOK, "move to country XB started")
+	})
+}
+
 // A visitor pages through the whole list without a pause.
 func TestExplorerListsOrganisationsByName(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

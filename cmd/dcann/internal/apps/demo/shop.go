@@ -48,13 +48,13 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 		fmt.Fprintf(w, "%s\n/ask   gives you a link for dcann grant approve\n/read  reads what you have granted\n"+
 			"/ask-records  is as /ask, for one year of your purchases\n", shop.Name)
 	case len(p.Purchases) > 0 || p.Since != "":
-		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s", shop.Name, p.Summary(), p.Vault)))
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s in %s", shop.Name, p.Summary(), p.Vault, p.Country)))
 	case len(p.Files) == 0:
 		fmt.Fprintf(w, "%s may read, and finds no file\n", shop.Name)
 	}
 
 	for _, f := range p.Files[:min(len(p.Files), shownFiles)] {
 		text := bytes.TrimSpace(f.Text[:min(len(f.Text), shownBytes)])
-		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s: %s", shop.Name, f.Name, p.Vault, text)))
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s in %s: %s", shop.Name, f.Name, p.Vault, p.Country, text)))
 	}
 }
