@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/resolver"
@@ -81,25 +81,31 @@ func (e *Explorer) healthOf(ctx context.Context, c country) health {
 	})
 }
 
-// atANode calls ask for one node of a country after the other, until it succeeds.
-func (e *Explorer) atANode(ctx context.Context, c country, ask func(*client.Client, resolver.Registry) error) error {
+// atANode returns the result of ask for the first node of a country at which it succeeds. If a node is silent, atANode asks the
+// next one too, and the silent one can still succeed: all nodes may be slow. So calls of ask can overlap.
+func atANode[V any](ctx context.Context, e *Explorer, c country,
+	ask func(context.Context, *client.Client, resolver.Registry) (V, error)) (none V, _ error) {
 	r, err := e.config.Trust.Registry(ctx, c.Code)
 	if err != nil {
-		return err
+		return none, err
 	}
 	if r.Transport == nil {
 		r.Transport = e.config.Transport
 	}
 
-	for _, url := range r.Nodes {
-		var node *client.Client
-		if node, err = client.New(url, client.Options{Transport: r.Transport, Timeout: 2 * time.Second}); err != nil {
-			return err
+	results := make([]V, len(r.Nodes))
+	errs := make([]error, len(r.Nodes))
+	winner := silence.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, _ func()) (settled bool) {
+		node, err := client.New(r.Nodes[i], client.Options{Transport: r.Transport})
+		if err != nil {
+			errs[i] = err
+			return false
 		}
-		err = ask(node, r)
-		if err == nil || errors.Is(err, registry.Invalid) {
-			break
-		}
+		results[i], errs[i] = ask(ctx, node, r)
+		return errs[i] == nil || errors.Is(errs[i], registry.Invalid)
+	})
+	if winner < 0 {
+		return none, errors.Join(errs...)
 	}
-	return err
+	return results[winner], errs[winner]
 }

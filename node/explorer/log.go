@@ -19,42 +19,53 @@ type cosigner struct {
 	Signed time.Time // zero if the checkpoint lacks its signature
 }
 
+// logPage is the content of a log's page.
+type logPage struct {
+	country
+	Checkpoint proof.Checkpoint
+	Cosigners  []cosigner
+	Growth     *chart
+
+	node *client.Client // the source of Checkpoint; nil if there is none
+}
+
+// readCheckpoint returns a page with a node's newest checkpoint and its cosigners.
+func readCheckpoint(ctx context.Context, node *client.Client, r resolver.Registry) (logPage, error) {
+	note, err := node.Checkpoint(ctx)
+	if err != nil {
+		return logPage{}, err
+	}
+	checkpoint, err := r.Signers.Open(note)
+	if err != nil {
+		return logPage{}, err
+	}
+
+	content := logPage{Checkpoint: checkpoint, node: node}
+	for _, w := range r.Signers.Witnesses(checkpoint.Origin) {
+		name, _, _ := strings.Cut(w.Key, "+")
+		_, at, _ := w.Cosignature(note)
+		content.Cosigners = append(content.Cosigners, cosigner{name, at})
+	}
+	return content, nil
+}
+
 // log shows a country's newest checkpoint, also one that lacks its quorum: the page tells who is missing.
 func (e visit) log(ctx context.Context, c country) page {
 	if e.ask(c.Code) != nil {
 		return busy
 	}
 
-	content := struct {
-		country
-		Checkpoint proof.Checkpoint
-		Cosigners  []cosigner
-		Growth     *chart
-	}{country: c}
-	_ = e.atANode(ctx, c, func(node *client.Client, r resolver.Registry) error { // the page says if no node has answered
-		note, err := node.Checkpoint(ctx)
-		if err != nil {
-			return err
-		}
-		if content.Checkpoint, err = r.Signers.Open(note); err != nil {
-			return err
-		}
-
-		for _, w := range r.Signers.Witnesses(content.Checkpoint.Origin) {
-			name, _, _ := strings.Cut(w.Key, "+")
-			_, at, _ := w.Cosignature(note)
-			content.Cosigners = append(content.Cosigners, cosigner{name, at})
-		}
-
+	content, _ := atANode(ctx, e.Explorer, c, readCheckpoint) // the page says if no node has answered
+	content.country = c
+	if content.node != nil {
 		content.Growth = e.growth.get(ctx, c.Code, func(ctx context.Context) *chart {
-			points, err := sample(ctx, node, content.Checkpoint)
+			points, err := sample(ctx, content.node, content.Checkpoint)
 			if err != nil {
 				return nil
 			}
 			return draw(points)
 		})
-		return nil
-	})
+	}
 
 	content.Health = e.healthOf(ctx, c)
 	return page{template: "log", Title: "Public log for " + countryName(c.Code), Content: content}

@@ -28,7 +28,7 @@ const (
 	// unlike the identifiers that a visitor can make up.
 	rowCost = 0.1
 
-	scanTime = 2 * time.Second // for a list at one node; the proofs need the rest of the deadline
+	scanTime = 2 * time.Second // after it, a scan waits for no page but its first
 )
 
 var notAName = message(http.StatusBadRequest, "Invalid search", "Enter the start of an organisation's name, its domain or its LEI.")
@@ -117,36 +117,23 @@ func (e visit) search(ctx context.Context, name string) page {
 func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
 	l := listing{country: c, Name: q.Name}
 	q.Status = registry.OrgActive
-	var exact, listed wire.OrganisationPage
-	var lapsed []wire.Record
-	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) error {
-		var scans errgroup.Group // side by side, because the registry may be slow or far away
-		if q.After == "" {
-			scans.Go(func() (err error) {
-				exact, err = e.scanExact(ctx, node, q.Name)
-				return err
-			})
-			scans.Go(func() (err error) {
-				lapsed, err = scanLapsed(ctx, node, q.Name)
-				return err
-			})
-		}
-		scans.Go(func() (err error) {
-			listed, err = e.scanByName(ctx, node, q)
-			return err
-		})
-		return scans.Wait()
+	said, err := atANode(ctx, e.Explorer, c, func(ctx context.Context, node *client.Client, _ resolver.Registry) (matches, error) {
+		return e.scanAll(ctx, node, q)
 	})
 	if err != nil {
 		return l, err
 	}
 
 	var claimed []wire.Record
-	for _, o := range slices.Concat(exact.Organisations, listed.Organisations, lapsed) {
+	for _, o := range slices.Concat(said.exact.Organisations, said.listed.Organisations, said.lapsed) {
 		if !slices.ContainsFunc(claimed, func(other wire.Record) bool { return other.ID == o.ID }) {
 			claimed = append(claimed, o)
 		}
 	}
+
+	// A slow registry has used up most of the deadline for its list.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
+	defer cancel()
 
 	found := make([]*resolver.Result, len(claimed))
 	var work errgroup.Group
@@ -173,19 +160,57 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 			l.Unproved++
 		}
 	}
-	l.Next = listed.Next
-	l.Unfinished = l.Next != "" && len(listed.Organisations) < q.Limit
-	l.Truncated = exact.Next != ""
+	l.Next = said.listed.Next
+	l.Unfinished = l.Next != "" && len(said.listed.Organisations) < q.Limit
+	l.Truncated = said.exact.Next != ""
 	return l, nil
+}
+
+// matches are what one node says to a search.
+type matches struct {
+	exact, listed wire.OrganisationPage
+	lapsed        []wire.Record
+}
+
+// scanAll sends the queries of a search side by side, because the registry may be slow or far away.
+func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (matches, error) {
+	var found matches
+	var scans errgroup.Group
+	if q.After == "" {
+		scans.Go(func() (err error) {
+			found.exact, err = e.scanExact(ctx, node, q.Name)
+			return err
+		})
+		scans.Go(func() (err error) {
+			found.lapsed, err = scanLapsed(ctx, node, q.Name)
+			return err
+		})
+	}
+	scans.Go(func() (err error) {
+		found.listed, err = e.scanByName(ctx, node, q)
+		return err
+	})
+
+	err := scans.Wait()
+	return found, err
 }
 
 // scanExact returns the organisations that have a visitor's text as their domain or LEI. Next is not empty if there may be more.
 func (e visit) scanExact(ctx context.Context, node *client.Client, typed string) (found wire.OrganisationPage, _ error) {
-	for _, q := range exactQueries(typed) {
-		page, err := e.scan(ctx, node, q)
-		if err != nil {
-			return found, err
-		}
+	queries := exactQueries(typed)
+	results := make([]wire.OrganisationPage, len(queries))
+	var scans errgroup.Group
+	for i, q := range queries {
+		scans.Go(func() (err error) {
+			results[i], err = e.scan(ctx, node, q)
+			return err
+		})
+	}
+	if err := scans.Wait(); err != nil {
+		return found, err
+	}
+
+	for _, page := range results {
 		found.Organisations = append(found.Organisations, page.Organisations...)
 		found.Next = cmp.Or(found.Next, page.Next)
 	}
@@ -206,7 +231,9 @@ func (e visit) scanByName(ctx context.Context, node *client.Client, q wire.Organ
 // scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.
 // If the budget or the time runs out, or a later page fails, scan returns what it has, and Next says where to continue.
 func (e visit) scan(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (found wire.OrganisationPage, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, scanTime)
+	limit, stop := context.WithTimeout(ctx, scanTime)
+	defer stop()
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	for page, err := range node.OrganisationPages(ctx, q) {
@@ -215,6 +242,10 @@ func (e visit) scan(ctx context.Context, node *client.Client, q wire.Organisatio
 		}
 		if err != nil {
 			break
+		}
+
+		if found.Next == "" { // this is the first page
+			context.AfterFunc(limit, cancel)
 		}
 
 		found.Organisations = append(found.Organisations, page.Organisations...)

@@ -47,10 +47,8 @@ func (e *Explorer) withheldPage(ctx context.Context, c country, r *resolver.Resu
 
 func (e *Explorer) ordersOf(ctx context.Context, c country) orders {
 	return e.orders.get(ctx, c.Code, func(ctx context.Context) orders {
-		var described wire.Registry
-		err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
-			described, err = node.Registry(ctx)
-			return err
+		described, err := atANode(ctx, e, c, func(ctx context.Context, node *client.Client, _ resolver.Registry) (wire.Registry, error) {
+			return node.Registry(ctx)
 		})
 		return orders{described.Withheld, err}
 	})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -81,6 +82,39 @@ func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 	}))
 
 	expectPage(t, explore(resolverOf(t, r, node.URL), "record?id=shop.example"), "No results")
+}
+
+// Each node is silent for so long that the explorer asks the next one too. It must still take the first one's response.
+func TestExplorerSearchesSlowRegistry(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	sealed := r.Seal()
+	slow := http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if request.URL.Path != wire.PathOrganisations {
+			sealed.ServeHTTP(w, request)
+			return
+		}
+		select {
+		case <-time.After(silence.HedgeDelay + 100*time.Millisecond):
+			writeJSON(w, wire.OrganisationPage{Organisations: []wire.Record{{ID: r.Vault, Head: r.Head(r.Vault).Name}}})
+		case <-request.Context().Done():
+		}
+	})
+	first, second := rogue.NewNode(), rogue.NewNode()
+	defer first.Close()
+	defer second.Close()
+	first.Show(slow)
+	second.Show(slow)
+
+	page := explore(resolverOf(t, r, first.URL, second.URL), "record?id=www.vault.example")
+	expectPage(t, page, "record?id=did", "!Try again")
+}
+
+func TestExplorerSaysToRetryFailedSearch(t *testing.T) {
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Show(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }))
+	expectPage(t, explore(resolverOf(t, rogue.New(), node.URL), "record?id=vault"), "We couldn't search", "Try again")
 }
 
 func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
