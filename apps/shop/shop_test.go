@@ -51,7 +51,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
 	ShowHTML(answer, nil, Page{
-		Vault: "<i>Vault",
+		Vault: "<i>Vault", Country: "xy",
 		Files: []File{
 			{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)},
 			{"b", []byte("\ufeff{\"shoes\":2}\r\n")},
@@ -60,7 +60,7 @@ func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	})
 
 	page := answer.Body.String()
-	for _, want := range []string{"€42.50, mostly on shoes", "&lt;script&gt;tea", "&lt;i&gt;Vault", "We skipped 1 file that"} {
+	for _, want := range []string{"€42.50, mostly on shoes", "&lt;script&gt;tea", "&lt;i&gt;Vault in XY", "We skipped 1 file that"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}
