@@ -47,9 +47,10 @@ func (e *Explorer) withheldPage(ctx context.Context, c country, r *resolver.Resu
 
 func (e *Explorer) ordersOf(ctx context.Context, c country) orders {
 	return e.orders.get(ctx, c.Code, func(ctx context.Context) orders {
-		described, err := atANode(ctx, e, c, func(ctx context.Context, node *client.Client, _ resolver.Registry) (wire.Registry, error) {
+		ask := func(ctx context.Context, node *client.Client, _ resolver.Registry) (wire.Registry, error) {
 			return node.Registry(ctx)
-		})
+		}
+		described, err := atANode(ctx, e, c, ask)
 		return orders{described.Withheld, err}
 	})
 }
