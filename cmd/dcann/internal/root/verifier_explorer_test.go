@@ -167,7 +167,7 @@ func TestExplorerHistoryWritesCountriesInUpperCase(t *testing.T) {
 		a.explore(id, "to IT", "!to it ")
 
 		e := newEmigrant(t, "xa", "xb")
-		e.runLine("passport move --yes --key ./phone --to xb %s", e.id)
+		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./phone --to xb --wait 0")...)
 		e.runLine("prove %s", e.id)
 		browse(t, e.urls["xa"]+"/explorer/record?id="+string(e.id), nil, http.StatusOK, "move to country XB started")
 	})
