@@ -221,6 +221,26 @@ func TestOperationBatch(t *testing.T) {
 	})
 }
 
+// The first line names its passport, but its signer is no key. The second is good, and must still be skipped.
+func TestLineAfterMalformedOperationIsSkipped(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newFixture(t, fixtureOptions{})
+		p, _ := f.passport()
+		good := p.sign(nil)
+		bad, err := jws.Sign(p.rotation[0], "no key", registry.TypOperation, good.Message().Payload())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n%q\n", bad.Compact()+"~", good.Bytes())).want(t, http.StatusOK)
+		lines := ndjson[wire.BatchLine](t, a.body)
+		if len(lines) != 2 || lines[0].Status != http.StatusBadRequest || lines[1].Status != http.StatusConflict {
+			t.Errorf("got %s, want the statuses 400 and 409", a.body)
+		}
+	})
+}
+
 func TestOperationBatchLimits(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

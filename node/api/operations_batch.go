@@ -122,7 +122,7 @@ func highestCursor(items []*batchItem) (index wire.Cursor) {
 func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
-		last    = make(map[registry.ID]*batchItem)      // the latest line for each identifier
+		order   = newLineOrder()
 		window  = make(chan struct{}, maxLinesPerBatch) // a semaphore for this batch; s.lineTokens is that for all batches
 		running sync.WaitGroup
 	)
@@ -152,7 +152,7 @@ func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) 
 		window <- struct{}{}
 		item := &batchItem{done: make(chan struct{})}
 		items = append(items, item)
-		raw, id, err := batchLine(text)
+		raw, err := batchLine(text)
 		if err != nil {
 			item.err = err
 			close(item.done)
@@ -160,8 +160,7 @@ func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) 
 			continue
 		}
 
-		previous := last[id]
-		last[id] = item
+		place := order.next(item)
 		s.lineTokens <- struct{}{}
 		running.Go(func() {
 			defer func() {
@@ -169,7 +168,7 @@ func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) 
 				<-window
 			}()
 			defer close(item.done)
-			s.submitItem(r, item, previous, raw)
+			s.submitItem(r, item, place, raw)
 		})
 	}
 
@@ -177,37 +176,46 @@ func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) 
 	return items, nil
 }
 
-// batchLine returns the operation in a line, and its identifier, which decides the order of submission. The signature is
-// checked later, in parallel.
-func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
+// batchLine returns the operation in a line. It is parsed later, in parallel.
+func batchLine(text []byte) ([]byte, error) {
 	var operation string
 	if err := jws.DecodeJSON(text, &operation); err != nil {
-		return nil, "", invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
+		return nil, invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
 	}
-	raw = []byte(operation)
-	op, err := registry.ReplayOperation(raw) // parses without verifying the signature
-	if err != nil {
-		return nil, "", err
-	}
-	return raw, op.ID, nil
+	return []byte(operation), nil
 }
 
-// submitItem submits one line, and stores the result in item. It first waits for previous, the preceding line for the same
-// identifier, unless that is nil. A panic becomes the error of the line: outside the handler's goroutine, it would end the
-// process.
-func (s *writeHandlers) submitItem(r *http.Request, item, previous *batchItem, raw []byte) {
+// parseLine parses a line's operation, and returns the preceding line for the same identifier, or nil.
+func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Operation, previous *batchItem, _ error) {
+	var id registry.ID
+	defer func() { previous = place(id) }() // also after a panic, because the later lines wait for it
+
+	object, err := s.parse(state.OperationCommand, raw)
+	if err != nil {
+		if refused, err := registry.ReplayOperation(raw); err == nil { // later lines for its record must be skipped
+			id = refused.ID
+		}
+		return nil, nil, err
+	}
+	op = object.(*registry.Operation)
+	id = op.ID
+	return op, nil, nil
+}
+
+// submitItem submits one line, and stores the result in item. It first waits for the preceding line for the same identifier.
+// A panic becomes the error of the line: outside the handler's goroutine, it would end the process.
+func (s *writeHandlers) submitItem(r *http.Request, item *batchItem, place placeLine, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {
 			item.err = newPanicError(p)
 		}
 	}()
 
-	object, err := s.parse(state.OperationCommand, raw)
+	op, previous, err := s.parseLine(raw, place)
 	if err != nil {
 		item.err = err
 		return
 	}
-	op := object.(*registry.Operation)
 
 	if previous != nil {
 		<-previous.done
