@@ -27,6 +27,7 @@ const consistencyProofsKept = 64
 type proofCache struct {
 	mu                sync.Mutex
 	consistencyProofs []wire.ConsistencyProof // oldest first
+	recentTiles       []checkpointTiles       // oldest first
 
 	// These fields cache the verifier of the latest seal, so that the log's and witnesses' signatures are checked only
 	// once.
@@ -111,7 +112,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 	}
 
 	checked := &l.proved.log
-	if small.Size == 0 || checked.extends(headOf(large), headOf(small)) {
+	if small.Size == 0 || checked.extends(headOf(large), headOf(small)) || checked.extendsByTiles(headOf(large), headOf(small)) {
 		return nil
 	}
 	if p, ok := checked.prefix(headOf(large), small.Size); ok || small.Size == large.Size {
@@ -130,6 +131,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 			return err
 		}
 		checked.add(wire.ConsistencyProof{Size: large.Size, Root: large.Root, From: p})
+		checked.addTiles(large, tiles)
 		return audit.ComparePrefix(small, large, p)
 	})
 }

@@ -147,7 +147,7 @@ func busySlowRegistry(r *run) {
 	// By now the resolver has measured the registry.
 	r.network.takeTraffic()
 	calls := r.load(60*time.Second, time.Minute)
-	r.wantResults(calls, 5*slowResponse) // a few lookups take as long as four responses
+	r.wantResults(calls, 15*time.Second)
 
 	got := r.network.takeTraffic()
 	r.Logf("%d lookups, %d requests, %d of them abandoned", len(calls), got.requests, got.abandoned)

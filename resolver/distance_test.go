@@ -66,6 +66,39 @@ func TestCheckpointOfLaggingNodeIsNotCheckedAgain(t *testing.T) {
 	})
 }
 
+// A response is overtaken by two with larger checkpoints. The resolver has the tiles of the first of those.
+func TestRecentTilesProveAnotherCheckpoint(t *testing.T) {
+	for name, forked := range map[string]bool{"of the same log": false, "of a fork": true} {
+		t.Run(name, func(t *testing.T) {
+			atDistance(t, func(d *distant) {
+				d.mustResolve(d.Vault)
+				lookups := d.lookups(2)
+				other := d.Fork()
+				d.Grow(1)
+				lagging := d.Seal()
+				if forked {
+					other.Grow(2)
+					lagging = other.Seal()
+				}
+
+				d.Grow(5)
+				d.serve("node", d.Seal())
+				d.wantCost("without a proof in the response", d.measure(lookups[0]), 2, 2)
+				d.publish()
+				d.wantCost("with a proof in the response", d.measure(lookups[1]), 1, 1)
+
+				newest := d.Seal()
+				d.serve("node", routeIf(asksFor(d.Alice), lagging, newest))
+				if forked {
+					d.wantError(d.Alice, Unverifiable, "the log "+d.Origin)
+					return
+				}
+				d.wantCost("a checkpoint that was never stored", d.measure(func() { d.mustResolve(d.Alice) }), 1, 1)
+			})
+		})
+	}
+}
+
 func TestZoneIsCheckedOnceAndBesideTheBundles(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.zone = &Zone{Behind: func() {}}

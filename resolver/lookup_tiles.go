@@ -3,14 +3,17 @@ package resolver
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // sharedTiles fetches the tiles that prove how a checkpoint's log begins at a size, in one round trip. Each tile is a shared step.
 // A slow node has several proofs under way, which mostly need the same tiles. Fetching them for each would keep its queue from draining.
-func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int64) (merkle.Tiles, error) {
+func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int64) (tileSet, error) {
 	tiles := tileSet{}
 	_, _ = of.Prefix(size, tiles) // a dry run, which lists the tiles
 
@@ -43,4 +46,44 @@ func (s tileSet) Tile(name merkle.Tile) ([]byte, error) {
 		s[name] = make([]byte, tileWidth*len(merkle.Hash{}))
 	}
 	return s[name], nil
+}
+
+// tileSetsKept covers the checkpoints that a busy log signs during a few slow responses.
+const tileSetsKept = 8
+
+// checkpointTiles has the tiles of one consistency proof. They are never changed.
+type checkpointTiles struct {
+	proof.Checkpoint
+	tiles tileSet
+}
+
+func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if len(c.recentTiles) == tileSetsKept {
+		c.recentTiles = slices.Delete(c.recentTiles, 0, 1)
+	}
+	c.recentTiles = append(c.recentTiles, checkpointTiles{of, tiles})
+}
+
+// extendsByTiles reports whether recent tiles lead from small to a checkpoint that large is known to extend. While a lookup waits
+// for tiles, others may store a checkpoint, and it must then compare with that one. This saves a round trip each time.
+func (c *proofCache) extendsByTiles(large, small treeHead) bool {
+	c.mu.Lock()
+	recent := slices.Clone(c.recentTiles)
+	c.mu.Unlock()
+
+	for _, between := range recent {
+		if between.Size <= small.size || !c.extends(large, headOf(between.Checkpoint)) {
+			continue
+		}
+
+		p, err := between.Prefix(small.size, maps.Clone(between.tiles)) // it fails if it needs another tile
+		if err == nil && p.Root == small.root {
+			c.add(wire.ConsistencyProof{Size: between.Size, Root: between.Root, From: p})
+			return true
+		}
+	}
+	return false
 }
