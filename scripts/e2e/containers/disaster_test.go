@@ -2,7 +2,10 @@
 
 package containers
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // This file has the jobs that found a registry, back it up, and bring it back after a loss.
 
@@ -41,7 +44,13 @@ func (o *operator) awaitFoundersVotes() {
 
 func backUpAndRehearse(o *operator) {
 	o.wantOutput("the list of backups", o.follow("Backups"), "s3://"+bucketName+"/country/")
-	o.wantOutput("the rehearsal", o.follow("Rehearse"), fmt.Sprintf("passports: %d;", len(o.passports)))
+
+	rehearsal := o.follow("Rehearse")
+	o.wantOutput("the rehearsal", rehearsal, fmt.Sprintf("passports: %d;", len(o.passports)))
+	if strings.Contains(rehearsal, "key not checked") {
+		o.t.Errorf("the rehearsal printed the following, want it to check the key:\n%s", rehearsal)
+	}
+
 	o.wantBucketEncrypted()
 }
 
