@@ -45,7 +45,8 @@ func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Att
 	}
 
 	winner = silence.HedgeIf(ctx, len(urls), first, try, mayHedge)
-	hedges.settle(winner == first || c.Node(urls[first]).isSlow(Ordinary)) // among slow nodes, a hedge often wins by chance
+	wonByChance := winner >= 0 && c.Node(urls[first]).isSlow(Ordinary) // among slow nodes, a hedge often wins
+	hedges.settle(winner == first || wonByChance)
 	if winner >= 0 && outcomes[winner] == Succeeded {
 		c.prefer(urls[winner])
 	}
