@@ -32,6 +32,9 @@ func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.No
 	t.Helper()
 	for _, dir := range dirs {
 		err := filepath.WalkDir(filepath.Join(e2e.Root(), dir), func(path string, _ fs.DirEntry, err error) error {
+			if filepath.Base(path) == "node_modules" {
+				return fs.SkipDir
+			}
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
