@@ -156,6 +156,28 @@ func busySlowRegistry(r *run) {
 	}
 }
 
+// The slow spell uses up the budget for attempts at other nodes, and the few lookups after it earn no token.
+func TestFailoverAfterSlowSpell(t *testing.T) {
+	t.Parallel()
+	resolver.PrepareCoders()
+	for _, hung := range []string{"xz0", "xz1", "xz2"} {
+		t.Run(hung, func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) {
+				r := newRun(t, 1)
+				r.setup = setup{seed: 1, topology: threeURLs, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
+				r.startSlow()
+				r.uncachedLoad(1, 30*time.Second)
+				r.network.setResponseTimes(0, 0)
+				r.uncachedLoad(1, 15*time.Second)
+
+				r.network.schedule(noResponse, hung, forever)
+				r.wantResults(r.uncachedLoad(1, 10*time.Second), 3*time.Second)
+				r.finish()
+			})
+		})
+	}
+}
+
 func TestTimeoutNamesItsLimitAndSetting(t *testing.T) {
 	t.Parallel()
 	resolver.PrepareCoders()

@@ -39,6 +39,13 @@ func (b *budget) add(debt int) {
 // earn credits the budget for one response.
 func (b *budget) earn() { b.add(-1) }
 
+// allowOne makes sure that the budget has a token.
+func (b *budget) allowOne() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.debt = min(b.debt, (hedgeBurst-1)*responsesPerHedge)
+}
+
 // claim tracks the hedges of one request or one fetch against a budget. budget.mu guards its fields.
 type claim struct {
 	budget *budget

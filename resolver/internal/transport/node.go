@@ -100,10 +100,13 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 	}
 
 	if f := flows[0]; kind != Waiting {
+		wasSlow := f.latency >= shortestStall
 		f.variation += ((f.latency - latency).Abs() - f.variation) / 4
 		f.latency += (latency - f.latency) / 8
 		if f.latency >= shortestStall {
 			f.lastSlow = time.Now()
+		} else if wasSlow { // the slow spell has used up the tokens, and one is needed if the node now hangs
+			n.country.attempts.allowOne()
 		}
 	}
 }
