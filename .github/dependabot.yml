@@ -8,6 +8,15 @@ updates:
     groups:
       go:
         update-types: [minor, patch]
+    ignore: # DEPENDENCIES.md says why these are held back
+      - dependency-name: github.com/hashicorp/raft
+        versions: ['>= 1.8']
+      - dependency-name: github.com/hashicorp/go-metrics
+        versions: ['>= 0.7']
+      - dependency-name: github.com/theupdateframework/go-tuf/v2
+        versions: ['>= 2.5']
+      - dependency-name: github.com/spf13/pflag
+        versions: ['>= 1.1']
 
   - package-ecosystem: npm
     directories: [/.ci/lint, /registry/client/js, /scripts/noble]

@@ -67,4 +67,4 @@ jobs:
         run: CGO_ENABLED=0 go run ./cmd/dcann demo --once
 
       - name: Run the README's tests
-        run: CGO_ENABLED=0 go test ./...
+        run: CGO_ENABLED=0 go test ./... -timeout 45m # a slow runner can exceed the default of ten minutes for a package

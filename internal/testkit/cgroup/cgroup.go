@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
+	"syscall"
 )
 
 const mount = "/sys/fs/cgroup"
@@ -34,6 +36,8 @@ func New(limit int64) (*Group, error) {
 		parent = filepath.Join(mount, "memory", string(found[1]))
 		limitFile = "memory.limit_in_bytes"
 		swapFile = "memory.swappiness"
+	} else if err := enableMemory(parent); err != nil {
+		return nil, fmt.Errorf("a memory limit needs root, and the memory controller in %s: %w", parent, err)
 	}
 
 	dir, err := os.MkdirTemp(parent, "dcann-")
@@ -51,12 +55,51 @@ func New(limit int64) (*Group, error) {
 	return g, nil
 }
 
-func (g *Group) set(name string, value int64) error {
-	f, err := os.OpenFile(filepath.Join(g.dir, name), os.O_WRONLY, 0)
+// enableMemory lets the groups below a version 2 group have memory limits. In a container, the top group is not the
+// machine's root, so the kernel refuses that while the group has processes. They then move to a leaf.
+func enableMemory(dir string) error {
+	const attempts = 10 // a process that forks during the move can leave its child behind
+	for range attempts {
+		err := write(dir, "cgroup.subtree_control", "+memory")
+		if !errors.Is(err, syscall.EBUSY) {
+			return err
+		}
+		if err := moveProcesses(dir, filepath.Join(dir, "leaf")); err != nil {
+			return err
+		}
+	}
+	return errors.New("new processes keep joining that group")
+}
+
+func moveProcesses(from, to string) error {
+	if err := os.MkdirAll(to, 0o755); err != nil {
+		return err
+	}
+	pids, err := os.ReadFile(filepath.Join(from, "cgroup.procs"))
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(strconv.FormatInt(value, 10))
+
+	for pid := range strings.FieldsSeq(string(pids)) {
+		err := write(to, "cgroup.procs", pid)
+		if err != nil && !errors.Is(err, syscall.ESRCH) { // the process may have ended meanwhile
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *Group) set(name string, value int64) error {
+	return write(g.dir, name, strconv.FormatInt(value, 10))
+}
+
+// write writes to a control file of the group in dir. A missing file gives fs.ErrNotExist.
+func write(dir, name, text string) error {
+	f, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
 	return errors.Join(err, f.Close())
 }
 
