@@ -41,7 +41,7 @@ func TestSettingsReachTheAPI(t *testing.T) {
 	config := reflect.ValueOf(n.apiConfig(&session{cluster: new(cluster.Cluster), metrics: prometheus.NewRegistry()}))
 
 	keepsDefault := []string{
-		"LogWarning", "MaxStreams", "StreamLife", "WriteTimeout", "BodySilence", "BodyTimeout", "SealWait", "Heartbeat",
+		"MaxStreams", "StreamLife", "WriteTimeout", "BodySilence", "BodyTimeout", "SealWait", "Heartbeat",
 	}
 	for i := range config.NumField() {
 		name := config.Type().Field(i).Name

@@ -38,7 +38,7 @@ type Query struct {
 
 	// Linearizable is Fresh, and also includes every write that the registries had acknowledged before the call. A node waits
 	// until the writes that the result depends on are published, which takes up to a second after such a write. If they are
-	// not published in time, the error's kind is Stale. A node of 0.19.0 waits for all writes of its country.
+	// not published in time, the error's kind is Stale.
 	Linearizable bool
 
 	// Late replaces that error by the result of Fresh. It is then called with the country that was late, possibly from several

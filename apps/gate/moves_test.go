@@ -54,7 +54,7 @@ func TestFrozenPlaceTakesNoWrites(t *testing.T) {
 		s.wantReason(vault.Moving, errOf(shop.Append(ctx, s.path, slow())))
 		s.equal("listed files", len(must(s.holder().Files(ctx, s.path))), 1)
 
-		// An older wallet cannot cancel a move. Adding or editing the strand unfreezes the place too.
+		// Adding or editing the strand unfreezes the place too.
 		s.equal("path", must(s.holder().Place(ctx, "purchases", "")).To.Path, "s/new")
 		s.noError(s.put("b.txt", "b"))
 		s.freeze()

@@ -5,14 +5,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -267,26 +265,9 @@ func (a answer) problem(t testing.TB, kind registry.Kind) wire.Problem {
 // decode reads a body of the server. It refuses members that the contract does not know.
 func decode(t testing.TB, body []byte, v any) {
 	t.Helper()
-	strands := json.WithUnmarshalers(json.UnmarshalFunc(decodeStrand))
-	if err := json.Unmarshal(body, v, json.RejectUnknownMembers(true), strands); err != nil {
+	if err := json.Unmarshal(body, v, json.RejectUnknownMembers(true)); err != nil {
 		t.Fatalf("decode: %v in %s", err, body)
 	}
-}
-
-// decodeStrand requires the member "endpoints" to repeat "endpoint". So a withheld strand has neither.
-func decodeStrand(text []byte, s *wire.Strand) error {
-	var shown struct {
-		wire.Strand
-		Endpoints []string `json:"endpoints"`
-	}
-	if err := json.Unmarshal(text, &shown, json.RejectUnknownMembers(true)); err != nil {
-		return err
-	}
-	if !slices.Equal(shown.Endpoints, []string(shown.Endpoint)) {
-		return fmt.Errorf("endpoints is %q, want %q", shown.Endpoints, shown.Endpoint)
-	}
-	*s = shown.Strand
-	return nil
 }
 
 // party is a wallet or an organisation. It signs operations, and remembers its head.

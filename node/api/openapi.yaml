@@ -3348,11 +3348,6 @@ components:
         class: {$ref: "#/components/schemas/Classes", description: The classes of personal data in the strand.}
         tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
         accepted: {type: boolean, description: Whether the provider has confirmed that it hosts the strand.}
-        endpoint:
-          description: The same as `endpoints`, but a string if there is only one URL. It will be removed, so read `endpoints`.
-          deprecated: true
-          if: {}
-          then: {$ref: "#/components/schemas/Endpoints"}
         endpoints:
           type: array
           minItems: 1
@@ -3362,7 +3357,7 @@ components:
       if: {}
       then:
         oneOf:
-          - {required: [endpoint], properties: {endpoint: {}}}
+          - {required: [endpoints], properties: {endpoints: {}}}
           - {required: [withheld], properties: {withheld: {}}}
     Withheld:
       type: string
@@ -3490,11 +3485,6 @@ components:
         class: {$ref: "#/components/schemas/Classes", description: The classes of personal data in the strand.}
         tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
         accepted: {type: boolean, description: Whether the provider has confirmed that it hosts the strand.}
-        endpoint:
-          description: The same as `endpoints`, but a string if there is only one URL. It will be removed, so read `endpoints`.
-          deprecated: true
-          if: {}
-          then: {$ref: "#/components/schemas/Endpoints"}
         endpoints:
           type: array
           minItems: 1
@@ -4403,7 +4393,6 @@ components:
               "visibility": "public",
               "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
               "accepted": true,
-              "endpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/",
               "endpoints": ["http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"]
             }
           ],
@@ -4619,7 +4608,6 @@ components:
                   "visibility": "public",
                   "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
                   "accepted": true,
-                  "endpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/",
                   "endpoints": ["http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"]
                 }
               ],
@@ -4682,7 +4670,6 @@ components:
                 "visibility": "public",
                 "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
                 "accepted": true,
-                "endpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/",
                 "endpoints": ["http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"]
               }
             ],
@@ -4816,7 +4803,6 @@ components:
               "visibility": "public",
               "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
               "accepted": true,
-              "endpoint": ["https://eu.vault.example/s/8f3c/", "https://vault.example/s/8f3c/"],
               "disclosure": "WyJfaDZacmlWNlNGQjVmTXNaRjVRaDV3Iix7ImlkIjoicHVyY2hhc2VzIiwicHJvdmlkZXIiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJwYXRoIjoicy84ZjNjIiwidmlzaWJpbGl0eSI6InB1YmxpYyIsImNsYXNzIjpbImh0dHBzOi8vdzNpZC5vcmcvZHB2L3BkI1B1cmNoYXNlc0FuZFNwZW5kaW5nSGFiaXQiXX1d",
               "endpoints": ["https://eu.vault.example/s/8f3c/", "https://vault.example/s/8f3c/"]
             }

@@ -135,22 +135,14 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 		dst = appendMember(dst, "disclosure", v.Text)
 	}
 	if v.Withheld == "" {
-		dst = appendEndpoints(appendName(dst, "endpoint"), s, v.Endpoints) // for the Go client of 0.19.0
-		dst = appendEndpointArray(appendName(dst, "endpoints"), s, v.Endpoints)
+		dst = appendEndpoints(appendName(dst, "endpoints"), s, v.Endpoints)
 	}
 	return append(dst, '}')
 }
 
-// appendEndpoints writes where a strand can be read: one URL, or an array of several. The URLs are
-// ASCII and need no escaping: see registry.Endpoint and registry.Strand.
+// appendEndpoints writes where a strand can be read: an array of URLs. They are ASCII and need no
+// escaping: see registry.Endpoint and registry.Strand.
 func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
-	if len(endpoints) == 1 {
-		return appendEndpoint(dst, s, endpoints[0])
-	}
-	return appendEndpointArray(dst, s, endpoints)
-}
-
-func appendEndpointArray(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
 	dst = append(dst, '[')
 	for i, e := range endpoints {
 		if i > 0 {

@@ -129,11 +129,6 @@ func (s statusHandlers) warnings() []string {
 	} else if published != nil && s.state.LastTime().Time().Sub(published.Time) > maxPublishLag {
 		warnings = append(warnings, "no checkpoint of the log was published since "+published.Time.UTC().Format(time.RFC3339))
 	}
-	if s.config.LogWarning != nil {
-		if warning := s.config.LogWarning(s.state.Log()); warning != "" {
-			warnings = append(warnings, warning)
-		}
-	}
 	if s.config.Warnings != nil {
 		warnings = append(warnings, s.config.Warnings()...)
 	}

@@ -187,7 +187,9 @@ func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.Organisa
 		})
 	}
 	scans.Go(func() (err error) {
-		found.listed, err = e.scanByName(ctx, node, q)
+		sorted := q
+		sorted.ByName = q.Name == "" // a search for a name has that order anyway
+		found.listed, err = e.scan(ctx, node, sorted)
 		return err
 	})
 
@@ -215,17 +217,6 @@ func (e visit) scanExact(ctx context.Context, node *client.Client, typed string)
 		found.Next = cmp.Or(found.Next, page.Next)
 	}
 	return found, nil
-}
-
-// scanByName is scan in the order of the names. The node of another country may be of a release that rejects that order.
-func (e visit) scanByName(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
-	sorted := q
-	sorted.ByName = q.Name == "" // a search for a name has that order anyway
-	page, err := e.scan(ctx, node, sorted)
-	if sorted.ByName && errors.Is(err, registry.Invalid) {
-		return e.scan(ctx, node, q)
-	}
-	return page, err
 }
 
 // scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.

@@ -82,8 +82,7 @@ func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint
 	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom), ids)
 }
 
-// SealedBundles is Bundles, but the node first waits until all that it shows is published. A node before 0.20.0 refuses the
-// request.
+// SealedBundles is Bundles, but the node first waits until all that it shows is published.
 func (c *Client) SealedBundles(ctx context.Context, ids []registry.ID,
 	policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
 	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d&%s=true", wire.PathBundles, wire.ParamPolicyFrom, policyFrom, wire.ParamSealed), ids)

@@ -22,7 +22,7 @@ import (
 const someID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
 // eventLine is the format of an event in a stream. Its arguments are the position and a number for the subject.
-const eventLine = `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}` + "\n"
+const eventLine = `{"position":%d,"cursor":"%[1]d","type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064[2]x","seq":0}` + "\n"
 
 // clientOf serves f and returns a client of it.
 func clientOf(t *testing.T, o Options, f http.HandlerFunc) *Client {

@@ -134,8 +134,8 @@ func (r *reader) event(line []byte) error {
 		return nil
 	}
 
-	if e.Cursor.Next != e.Position+1 { // a release without timelines sends no Cursor
-		e.Cursor = wire.CursorAt(0, e.Position)
+	if e.Cursor.Next != e.Position+1 {
+		return registry.Errorf(registry.Unverifiable, "the registry sent the event at position %d with the cursor %s", e.Position, e.Cursor)
 	}
 	r.advance(e.Cursor)
 	if err := r.each(e); err != nil {

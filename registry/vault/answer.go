@@ -104,7 +104,7 @@ func foreign(vault string, answer *http.Response) error {
 
 func marked(h http.Header) bool { return len(h[HeaderGate]) > 0 }
 
-// hasUsualHeaders looks for two headers that gates of all releases put on every answer.
+// hasUsualHeaders looks for two standard headers of every answer of a gate. They pass a proxy that strips HeaderGate.
 func hasUsualHeaders(h http.Header) bool {
 	return hasMember(h, "Content-Security-Policy", "sandbox") && hasMember(h, "Access-Control-Expose-Headers", "*")
 }

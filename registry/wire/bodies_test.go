@@ -61,8 +61,8 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 			},
 			`{"id":"did:x","kind":"passport","status":"active","head":"b1","seq":3,"created":"2026-11-21T12:00:00.007Z","updated":"2026-11-21T12:00:00.007Z",` +
 				`"finalAt":"2026-11-21T12:00:00.007Z","position":17,"record":{"kind":"passport"},"strands":[` +
-				`{"id":"a","digest":"D","provider":"did:p","path":"s/1","visibility":"public","class":["c"],"tags":["t"],"accepted":true,"endpoint":"https://v/","endpoints":["https://v/"]},` +
-				`{"id":"b","digest":"E","provider":"did:p","path":"s/1","visibility":"public","accepted":false,"endpoint":["https://v/","https://w/"],"endpoints":["https://v/","https://w/"]},` +
+				`{"id":"a","digest":"D","provider":"did:p","path":"s/1","visibility":"public","class":["c"],"tags":["t"],"accepted":true,"endpoints":["https://v/"]},` +
+				`{"id":"b","digest":"E","provider":"did:p","path":"s/1","visibility":"public","accepted":false,"endpoints":["https://v/","https://w/"]},` +
 				`{"id":"c","digest":"F","provider":"did:p","path":"s/1","visibility":"public","accepted":false,"withheld":"provider-suspended"}]}`,
 		},
 		"organisation": {

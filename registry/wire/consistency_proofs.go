@@ -12,7 +12,7 @@ import (
 )
 
 // A bundle can come with a consistency proof, which saves the client a round trip for tiles. The request and the proof use
-// headers, which is what 0.19.0 speaks.
+// headers.
 const (
 	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
 	HeaderKnownSize = "Dcann-Known-Size"

@@ -69,15 +69,13 @@ type Strand struct {
 	Disclosure string `json:"disclosure,omitzero"` // only in the response to the holder's own request (SuffixPrivate)
 }
 
-// MarshalJSONTo implements json.MarshalerTo. It adds the deprecated field "endpoint", which is the only one that the Go client of
-// 0.19.0 reads.
+// MarshalJSONTo implements json.MarshalerTo. It writes "endpoints" as an array, even for one URL.
 func (s Strand) MarshalJSONTo(enc *jsontext.Encoder) error {
 	type fields Strand
 	return json.MarshalEncode(enc, struct {
 		fields
-		Deprecated Endpoints `json:"endpoint,omitempty"`
-		Array      []string  `json:"endpoints,omitempty"`
-	}{fields(s), s.Endpoint, s.Endpoint})
+		Array []string `json:"endpoints,omitempty"`
+	}{fields(s), s.Endpoint})
 }
 
 // Endpoints are URLs. One URL is written as a string, several as an array.

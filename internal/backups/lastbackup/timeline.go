@@ -30,12 +30,12 @@ const headerTimeline = "Dcann-Backup-History"
 
 // TimelineOf returns the timeline that a server has announced.
 func TimelineOf(header http.Header) Timeline {
-	id, _, _ := strings.Cut(header.Get(headerTimeline), " ")
+	id, _, _ := strings.Cut(header.Get(headerTimeline), " ") // a server of 0.20.0 sends two more fields
 	if !validID.MatchString(id) {
 		return Timeline{}
 	}
 	return Timeline{ID: id}
 }
 
-// Announce puts the timeline of a backup into the header of its response. The commands of 0.19.0 need three fields.
-func (t Timeline) Announce(header http.Header) { header.Set(headerTimeline, t.ID+" 0 0") }
+// Announce puts the timeline of a backup into the header of its response.
+func (t Timeline) Announce(header http.Header) { header.Set(headerTimeline, t.ID) }

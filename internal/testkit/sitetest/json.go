@@ -23,14 +23,19 @@ func (s *Site) JSONValues(text string) (values []any) {
 }
 
 // ExpectPreserved fails the test unless after has all that before has. An object may have gained members. The JSON-LD
-// context is left out: it comes from the program, and not from what is stored.
+// context is left out: it comes from the program, and not from what is stored. A strand's "endpoint", as
+// stored samples have it, must be in "endpoints".
 func (s *Site) ExpectPreserved(path string, before, after any) {
 	s.T.Helper()
 	switch was := before.(type) {
 	case map[string]any:
 		if is, ok := after.(map[string]any); ok {
 			for _, name := range slices.Sorted(maps.Keys(was)) {
-				if name != "@context" {
+				switch {
+				case name == "@context":
+				case name == "endpoint" && is["endpoints"] != nil:
+					s.ExpectPreserved(path+" endpoints", asArray(was[name]), is["endpoints"])
+				default:
 					s.ExpectPreserved(path+" "+name, was[name], is[name])
 				}
 			}
@@ -49,4 +54,12 @@ func (s *Site) ExpectPreserved(path string, before, after any) {
 		}
 	}
 	s.T.Errorf("%s: got %v, want %v as before", path, after, before)
+}
+
+// asArray returns a JSON array as it is, and any other value as an array of one.
+func asArray(value any) []any {
+	if array, ok := value.([]any); ok {
+		return array
+	}
+	return []any{value}
 }

@@ -290,7 +290,7 @@ export class Registry {
   async #strandWithUnsignedEndpoint(strands, policy, options) {
     const providers = new Map()
     for (const strand of strands) {
-      const urls = [strand.endpoint ?? [], strand.endpoints ?? []].flat()
+      const urls = [strand.endpoints ?? []].flat()
       if (urls.length === 0) continue
 
       if (!providers.has(strand.provider)) {

@@ -30,10 +30,6 @@ func removedFromLibraries(t *testing.T, before, after version) []item {
 		t.Fatal(`docs/upgrading.md has no table under "## Supported libraries"`)
 	}
 	promised := supportedLibraries(t, before)
-	if len(promised) == 0 { // 0.19.0 has no table
-		promised = slices.Clone(supported)
-		promised[slices.Index(promised, "@dcann/importer")] = "@dcann/client/import"
-	}
 
 	var removals []item
 	var goPackages []string

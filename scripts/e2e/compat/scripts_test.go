@@ -91,7 +91,7 @@ type scriptRunner struct {
 
 var (
 	stepLine    = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
-	ignoredLine = regexp.MustCompile(`^($|#|since |without )`) // the scripts of 0.19.0 mark steps that earlier releases skip
+	ignoredLine = regexp.MustCompile(`^($|#)`)
 )
 
 func (u *scriptRunner) run(script string) {

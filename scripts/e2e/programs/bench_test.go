@@ -63,7 +63,7 @@ func TestBenchmarkTools(t *testing.T) {
 	if len(all) != 200 {
 		t.Fatalf("%d identifiers in the file, want 200", len(all))
 	}
-	if _, body := get(t, url+"/v1/records/"+all[3]); !strings.Contains(body, `"endpoint":"https://vault.example/`) {
+	if _, body := get(t, url+"/v1/records/"+all[3]); !strings.Contains(body, `"endpoints":["https://vault.example/`) {
 		t.Errorf("an accepted strand of an accredited provider shows no endpoint: %s", body)
 	}
 

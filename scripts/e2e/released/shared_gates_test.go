@@ -71,12 +71,9 @@ func TestSharedGatesUpgradeOneAtATime(t *testing.T) {
 		}
 	}
 
-	// A new store of 0.19.0 has a permanent token secret, which the first upgraded gate must end for both. A later release's store
-	// has none, so there the operator ends the secret.
+	// A secret that the first upgraded gate rotates must end for both.
 	s.restartGate("gate", g.Readyz, s.current)
-	if s.release.String() != "e5887fb" {
-		s.Run("gate rotate-secret --data gate")
-	}
+	s.Run("gate rotate-secret --data gate")
 	s.Must(s.checkToken(g.Readyz, oldToken, secretUnknown))
 	expectOnlyNewTokens()
 

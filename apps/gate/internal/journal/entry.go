@@ -64,7 +64,7 @@ type Ending struct {
 	Successor grant.Name
 
 	// StrandGone says that the grant only stops working here, because its holder has left. It gets no receipt, and its
-	// company can still give it up. Release 0.19.0 takes its entry for that of an unknown invitation, and skips it.
+	// company can still give it up.
 	StrandGone bool
 }
 

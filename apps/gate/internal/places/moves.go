@@ -71,8 +71,8 @@ func CheckMove(r vault.PlaceRequest) error {
 }
 
 // applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
-// move, if the holder's quota has room. Any such request unfreezes the place, because earlier wallets have no other way to
-// cancel a move.
+// move, if the holder's quota has room. Any such request unfreezes the place, because a holder who asks for a place is about to
+// write to it.
 func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {

@@ -135,8 +135,8 @@ func (ps *Set) Disclose(ctx context.Context, holder *parties.Resolved, id string
 			return rows.ErrNotYours
 		}
 
-		// A move to another vault freezes the place. Older wallets cannot cancel a move, so a disclosure unfreezes a place
-		// that the record still points to.
+		// A move to another vault freezes the place. A disclosure unfreezes a place that the record still points to, as
+		// when a recovery has undone the move.
 		if p.InRecord(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
 		}

@@ -47,14 +47,7 @@ func stoppedGates(t *rows.Txn) map[string]int64 {
 
 	sizes := map[string]int64{}
 	for id, s := range all {
-		var heartbeat int64
-		t.Get(rows.PrefixHeartbeat+id, &heartbeat)
-
-		// A gate of an earlier release does not delete the record when it starts. Only its later heartbeat shows that it
-		// ran.
-		if heartbeat == s.Time {
-			sizes[id] = s.Size
-		}
+		sizes[id] = s.Size
 	}
 	return sizes
 }

@@ -160,7 +160,6 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	})
 }
 
-// scripts/e2e/released also runs this test, with a gate of a release that does not send vault.HeaderGate.
 func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	t.Parallel()
 	f := newProxyFixture(t, nginxFrontend(t))

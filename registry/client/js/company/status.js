@@ -70,7 +70,7 @@ async function passportHasEnded(signal, resolver, id) {
   try {
     const { status, finalAt, proof } = await resolver.resolveOnce(signal, id, false)
 
-    // Resolvers before 0.19.0 drop finalAt by their own clock, also from a stale record.
+    // The company deletes its data on this result, so a stale record is not enough.
     const isFinal = !finalAt && !proof?.stale
     return status === 'erased' || (status === 'deactivated' && isFinal)
   } catch (error) {

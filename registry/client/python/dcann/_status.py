@@ -73,7 +73,7 @@ def passport_has_ended(deadline: Deadline, resolver: Resolver, id: str) -> bool:
     except DcannError:
         return False
 
-    # Resolvers before 0.19.0 drop finalAt by their own clock, also from a stale record.
+    # The company deletes its data on this result, so a stale record is not enough.
     is_final = not passport.get("finalAt") and not passport["proof"].get("stale")
     status = passport.get("status")
     return status == "erased" or (status == "deactivated" and is_final)

@@ -13,6 +13,10 @@ import (
 func (o *admin) warnOfLaterEntries(ctx context.Context, h archive.Header) {
 	const advice = "If the majority is lost, keep this node's data, and use dcann cluster recover on it in place of a restore"
 
+	if h.AsOf == nil { // the node has confirmed that its state is up to date
+		return
+	}
+
 	var overview wire.Overview
 	if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &overview); err != nil {
 		o.app.Say("WARNING: cannot tell whether the Raft log of node %s has entries that the backup lacks: %v. %s",
@@ -20,10 +24,6 @@ func (o *admin) warnOfLaterEntries(ctx context.Context, h archive.Header) {
 		return
 	}
 
-	// AsOf alone does not decide it: earlier releases leave it out if they do not know the age.
-	if h.AsOf == nil && overview.Leader != "" {
-		return
-	}
 	for _, n := range overview.Nodes {
 		if n.Name == h.Node && n.Last > h.Index {
 			o.app.Say("WARNING: the backup ends at index %d, but the Raft log of node %s reaches index %d, "+
