@@ -5,6 +5,7 @@
 #
 #   --table    measure the main figures of docs/reference/performance.md, each row against its reference. ROW is
 #              resolves, creates, gate, batch, failover or compare; the default is all of them, but compare only with -c.
+#              The row resolutions is the first part of compare.
 #              The rows distance and follow need root, and run only when named. For some of their parts, write
 #              distance:lookups,contact,batch,loss,commands,audit,lossless,loopback or follow:changes,cache without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg

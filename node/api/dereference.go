@@ -64,15 +64,13 @@ func appendPart(dst []byte, v *state.View, context, onlyService, fragment string
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {
 			method := verificationMethod(v.ID, &v.Keys[i])
-			method.Context = contextValue(context)
-			return appendJSON(dst, &method)
+			return appendWithContext(dst, context, &method)
 		}
 	}
 	for e := range services(v, onlyService) {
 		if e.fragment == fragment {
 			found := e.inDocumentOf(v.ID)
-			found.Context = contextValue(context)
-			return appendJSON(dst, &found)
+			return appendWithContext(dst, context, &found)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 // appendDocument writes v as a DID document. context is the JSON-LD context of the representation,
 // or empty for none. If onlyService is not empty, the document has only the service with that fragment.
 func appendDocument(dst []byte, v *state.View, context, onlyService string) []byte {
-	d := wire.Document{Context: contextValue(context), ID: v.ID}
+	d := wire.Document{ID: v.ID}
 	for i := range v.Keys {
 		key := &v.Keys[i]
 		method := verificationMethod(v.ID, key)
@@ -34,15 +34,7 @@ func appendDocument(dst []byte, v *state.View, context, onlyService string) []by
 	for e := range services(v, onlyService) {
 		d.Service = append(d.Service, e.inDocumentOf(v.ID))
 	}
-	return appendJSON(dst, &d)
-}
-
-// contextValue returns nil for an empty context, so that the member is omitted.
-func contextValue(context string) jsontext.Value {
-	if context == "" {
-		return nil
-	}
-	return jsontext.Value(context)
+	return appendWithContext(dst, context, &d)
 }
 
 // withoutStolen returns the keys of an organisation's view v, without those that a thief may hold. A document must not list
@@ -161,4 +153,7 @@ func withheldStrands(v *state.View) *wire.WithheldStrands {
 	return &withheld
 }
 
-func secondOf(at registry.Millis) string { return string(wire.AppendSeconds(nil, at)) }
+func secondOf(at registry.Millis) string {
+	var text [len(wire.SecondsLayout)]byte
+	return string(wire.AppendSeconds(text[:0], at))
+}

@@ -9,13 +9,31 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// appendJSON encodes a body whose type cannot fail to encode. Text that is not UTF-8 gets replacement characters.
+// responseJSON replaces text that is not UTF-8. Our types cannot repeat a member, so it spares the search for duplicates.
+var responseJSON = json.JoinOptions(json.Deterministic(true), jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
+
+// appendJSON encodes a body whose type cannot fail to encode.
 func appendJSON(dst []byte, body any) []byte {
 	out := bytes.NewBuffer(dst)
-	if err := json.MarshalWrite(out, body, json.Deterministic(true), jsontext.AllowInvalidUTF8(true)); err != nil {
+	if err := json.MarshalWrite(out, body, responseJSON); err != nil {
 		panic(err) // a mistake in the type, which any test of its route shows
 	}
 	return out.Bytes()
+}
+
+// appendWithContext is appendJSON for an object with at least one member. It adds the JSON-LD context, unless that is empty.
+// The contexts are constants, and the encoder would spend a third of a document's time on parsing one again.
+func appendWithContext(dst []byte, context string, object any) []byte {
+	if context == "" {
+		return appendJSON(dst, object)
+	}
+
+	dst = append(dst, `{"@context":`...)
+	dst = append(dst, context...)
+	brace := len(dst)
+	dst = appendJSON(dst, object)
+	dst[brace] = ','
+	return dst
 }
 
 // The other functions in this file write JSON without reflection. A batch renders a record for each line, which takes 0.4 µs

@@ -14,11 +14,16 @@ import (
 // with its disclosures. Older operations, and disclosures that only older versions need, have rows of their own.
 
 // loadRecord returns a record, or nil without an error if there is none.
-func loadRecord(r reader, id registry.ID) (rec *record, err error) {
+func loadRecord(r reader, id registry.ID) (*record, error) {
 	ref, ok := refOf(id)
 	if !ok {
 		return nil, nil
 	}
+	return loadRecordAt(r, ref)
+}
+
+// loadRecordAt is loadRecord for a caller that has the identifier's ref.
+func loadRecordAt(r reader, ref ref) (rec *record, err error) {
 	_, err = r.view(ref.key(), func(v []byte) (err error) {
 		rec, err = decodeRecord(ref, v)
 		return err

@@ -101,7 +101,7 @@ func (s *Store) Record(id registry.ID) (*View, error) {
 	}
 
 	stamp := s.stamp(ref)
-	rec, err := loadRecord(committed{s.db}, id)
+	rec, err := loadRecordAt(committed{s.db}, ref)
 	if err != nil {
 		return nil, err
 	}

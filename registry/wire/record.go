@@ -84,7 +84,7 @@ type Endpoints []string
 // MarshalJSONTo implements json.MarshalerTo.
 func (e Endpoints) MarshalJSONTo(enc *jsontext.Encoder) error {
 	if len(e) == 1 {
-		return json.MarshalEncode(enc, e[0])
+		return enc.WriteToken(jsontext.String(e[0]))
 	}
 	return json.MarshalEncode(enc, []string(e))
 }

@@ -42,10 +42,9 @@ profiled_creates() {
     awk -v cost="$cost" -v count=$round_size '/^Showing nodes/ {print cost, $5 / count; found = 1} END {exit !found}'
 }
 
-measure_compare() {
+compare_creates() {
   local ours=() theirs=() our_lone=() their_lone=() turns=(o n) name i
   local -A busy lone
-  [ -n "$other" ] || die 'the row compare needs another dcann: give it with -c'
   start_three n "$bin/dcann"
   start_three o "$other"
   for i in $(seq "$rounds"); do

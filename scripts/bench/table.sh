@@ -38,6 +38,41 @@ measure_resolves() {
   rm -rf "$base/copy"
 }
 
+# resolution_cost LETTER: prints the µs of CPU time that the node LETTER0 uses for a random DID resolution
+resolution_cost() {
+  local before rate
+  before=$(ticks "${pids[${1}0]}")
+  rate=$(wrk_run "${web[${1}0]}" "$base/single-$1/ids" 32 "$duration") || exit
+  micros $(($(ticks "${pids[${1}0]}") - before)) $(($(whole "$rate") * duration))
+}
+
+measure_resolutions() {
+  local ours=() theirs=() turns=(o n) name i
+  local -A cost
+  [ -n "$other" ] || die 'the rows compare and resolutions need another dcann: give it with -c'
+  member_program=$bin/dcann found "$base/single-n" "$small" n0
+  member_program=$other found "$base/single-o" "$small" o0
+  [ "$small" -le 10000 ] || settle "${pids[n0]}" "${pids[o0]}"
+  for name in "${turns[@]}"; do resolution_cost "$name" >/dev/null; done
+
+  for i in $(seq "$rounds"); do
+    turns=("${turns[1]}" "${turns[0]}")
+    for name in "${turns[@]}"; do cost[$name]=$(resolution_cost "$name"); done
+    ours+=("${cost[n]}") theirs+=("${cost[o]}")
+    say "  round $i (µs): ${ours[-1]} against ${theirs[-1]}"
+  done
+  row "CPU time of a random DID resolution among $small passports, against the other dcann" '≤ 1.05' "$(paired ours theirs)" \
+    "$(middle "${ours[@]}") µs against $(middle "${theirs[@]}") µs"
+
+  for name in n0 o0; do end "$name" KILL; done
+  rm -rf "$base"/single-{n,o}
+}
+
+measure_compare() {
+  measure_resolutions
+  compare_creates
+}
+
 measure_batch() {
   local size=$((small < 10000 ? small : 10000)) took used unverified
   build ./scripts/countries
