@@ -34,22 +34,17 @@ var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|ret
 // checkEmpty refuses an empty value for the flags of neverEmpty. Such a value usually comes from a shell
 // variable that is not set. If it counted as "not given", recover would leave a stolen key in place. dcann
 // serve accepts empty values, because they overrule the configuration file.
-func checkEmpty(s *program.Session, c *cobra.Command) (err error) {
+func checkEmpty(s *program.Session, c *cobra.Command) error {
 	if c.Name() == "serve" {
 		return nil
 	}
 
-	// The flags were parsed before, without an error. But a list does not show that one of its values was
-	// empty.
-	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
-	typed.AddFlagSet(c.Flags())
-	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error {
+	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // a list does not show that one of its values was empty
 		if value == "" && neverEmpty.MatchString(f.Name) {
-			err = program.Usagef("--%s is empty: check for an unset shell variable", f.Name)
+			return program.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}
-		return err
+		return nil
 	})
-	return err
 }
 
 // CheckTyped cleans the identifiers among the arguments of c, in place, and warns of a doubtful country.

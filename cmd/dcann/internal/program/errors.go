@@ -33,9 +33,6 @@ func Usage(err error) error {
 // Usagef returns a usage error with this text.
 func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }
 
-// OnlyReads is the annotation of a command that submits nothing to a registry. Its errors go through LookupError.
-const OnlyReads = "reads"
-
 // limitedLookup is the error of a lookup that a rate limit has refused.
 type limitedLookup struct{ cause error }
 

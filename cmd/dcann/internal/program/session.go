@@ -47,6 +47,7 @@ type Session struct {
 	OutboxDir      string        // --outbox
 	TrustFile      string        // --trust
 	ProofWait      time.Duration // --proof-wait
+	Yes            bool          // --yes, of the commands that may ask
 	Zone           ZoneFlags     // flags of some commands; the others have only the environment
 
 	Outbox *wallet.Outbox // set once a writing command has opened it
@@ -88,6 +89,14 @@ func (s *Session) tieParts() {
 // RetryIsGiven tells --retry 0 from the default.
 func (s *Session) RetryIsGiven() bool {
 	return s.Retry > 0 || s.Command != nil && s.Command.Flags().Changed("retry")
+}
+
+// Typed reports whether a flag is on the command line, and not only in the environment.
+func (s *Session) Typed(flag string) (typed bool) {
+	if s.Command != nil {
+		s.Command.Flags().Visit(func(f *pflag.Flag) { typed = typed || f.Name == flag })
+	}
+	return typed
 }
 
 // Clock returns the time that statements carry, in Unix seconds.

@@ -87,11 +87,21 @@ func expecting(err error, what string) error {
 	return nil
 }
 
-// cleanList cleans each item of a list, which pflag reads as a line of CSV.
+// cleanList cleans each item of a list, which pflag reads as a line of CSV. A line break separates items as a comma does.
 func cleanList(f *pflag.Flag, typed string) (string, error) {
-	items, err := csv.NewReader(strings.NewReader(typed)).Read()
-	if err != nil {
-		return typed, nil // it is empty, or pflag says what is wrong
+	reader := csv.NewReader(strings.NewReader(typed))
+	reader.FieldsPerRecord = -1
+	lines, err := reader.ReadAll()
+	if err != nil || lines == nil {
+		return typed, err
+	}
+
+	var items []string
+	for _, line := range lines {
+		if last := len(line) - 1; len(lines) > 1 && strings.TrimSpace(line[last]) == "" { // a blank line, or a comma at its end
+			line = line[:last]
+		}
+		items = append(items, line...)
 	}
 
 	for i, item := range items {

@@ -52,7 +52,7 @@ func execute(ctx context.Context, s *program.Session) error {
 	if program.ExitCode(err) == program.ExitUsage {
 		err = cmp.Or(cli.WrongDashes(c, s.Args), err)
 	}
-	if c.Annotations[program.OnlyReads] != "" {
+	if c.Annotations[cli.Effect] == cli.Reads {
 		err = program.LookupError(err)
 	}
 	signing.CloseOutbox(s, err == nil)

@@ -59,8 +59,9 @@ CHANGELOG.md lists each release's number, date and commit. A build between relea
 release's number.`,
 		Example: `  dcann version
   dcann version -o json`,
-		Args: cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error { return showVersion(s) },
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
+		RunE:        func(*cobra.Command, []string) error { return showVersion(s) },
 	}
 }
 

@@ -54,6 +54,7 @@ time. For in-person checks, see dcann attest.`,
       --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
       --wallet-url https://wallet.example/
   dcann attestor --config /etc/dcann/attestor.yaml`,
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	})
 	c.AddCommand(newReleaseCommand(a))
 	return c
@@ -66,8 +67,9 @@ func newReleaseCommand(a *program.Session) *cobra.Command {
 		Long: `Unlinks an account, given by its sub at your provider, or all accounts of a passport. Verify first
 that the request comes from your customer. The old passport's links stay valid until they expire, so
 the customer has two linked passports until then.`,
-		Example: "  dcann attestor release --config attestor.yaml customer-4711",
-		Args:    cli.Exactly("ACCOUNT|PASSPORT"),
+		Example:     "  dcann attestor release --config attestor.yaml customer-4711",
+		Args:        cli.Exactly("ACCOUNT|PASSPORT"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}, func(ctx context.Context, o *server.Operator, args []string) error {
 		var links []attestor.Link
 		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), &links); err != nil {

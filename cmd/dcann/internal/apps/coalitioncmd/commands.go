@@ -41,6 +41,7 @@ Like a gate, it needs --trust, or --zone and --zone-root.`,
 		Example: `  dcann coalition --coalition did:dcann:fr:b… --sign-key sign.pem --questions savings.json \
     --class AgeRange,FinancialStatus --data ./coalition --trust trust.txt
   dcann coalition --config /etc/dcann/coalition.yaml`,
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	})
 	c.AddCommand(newStatusCommand(a), newPublishCommand(a))
 	return c
@@ -52,8 +53,9 @@ func newStatusCommand(a *program.Session) *cobra.Command {
 		Short: "show the members at each vault, and when the next table is due",
 		Long: `Shows the results of the running coalition's last poll of the vaults. Keep these numbers private:
 they have no added noise, so they reveal when a single person joins.`,
-		Example: "  dcann coalition status --config coalition.yaml",
-		Args:    cli.Exactly(),
+		Example:     "  dcann coalition status --config coalition.yaml",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
 		var s coalition.Status
 		if err := o.Call(ctx, pathStatus, &s); err != nil {
@@ -123,14 +125,14 @@ later answers count towards the next. With fewer than 200 members, no group can 
 command warns, and prompts in a terminal.
 
 If a vault is unreachable, nothing is published and the exit code is 3.`,
-		Example: "  dcann coalition publish --config coalition.yaml",
-		Args:    cli.Exactly(),
+		Example:     "  dcann coalition publish --config coalition.yaml",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 	}
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
-	yes := c.Flags().BoolP("yes", "y", false, "skip the confirmation prompt")
 	return serving.Operating(Kind, a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
 		var asked bool
-		if a.Interactive() && !*yes {
+		if a.Interactive() && !a.Yes {
 			if asked, err = askIfFew(ctx, a, o); err != nil {
 				return err
 			}

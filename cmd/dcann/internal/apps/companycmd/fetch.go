@@ -51,8 +51,9 @@ member with -o json.
 If LINK requests a sign-in, that is verified too, and the grant may be an existing one that covers
 the request. For a sign-in alone, the command prints the holder's passport identifier. It keeps no
 state, so you must accept each LINK only once, and only from the session that it was created for.`,
-		Example: `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
-		Args:    cli.Exactly("LINK", "ANSWER"),
+		Example:     `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
+		Args:        cli.Exactly("LINK", "ANSWER"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args[0]
 			opts.answer = args[1]

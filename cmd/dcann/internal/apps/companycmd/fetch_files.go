@@ -50,7 +50,7 @@ func newFetchListCommand(s *program.Session) *cobra.Command {
 		Long:        `Prints each file's URL; -o json adds the name, size and time. A listing counts as an access.`,
 		Example:     `  dcann fetch ls --key sign.pem alice.grant`,
 		Args:        cli.Exactly("GRANT"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchList(c.Context(), &opts)
@@ -91,8 +91,9 @@ func newFetchGetCommand(s *program.Session) *cobra.Command {
 		Short: "read a file under a grant",
 		Long: `Prints a file unchanged, even with -o json. In a terminal, it prints only displayable content. If
 the grant covers one strand, the file name is enough.`,
-		Example: `  dcann fetch get --key sign.pem alice.grant 2026.json`,
-		Args:    cli.Exactly("GRANT", "NAME|URL"),
+		Example:     `  dcann fetch get --key sign.pem alice.grant 2026.json`,
+		Args:        cli.Exactly("GRANT", "NAME|URL"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.file = args[1]
@@ -184,7 +185,8 @@ access. -o json prints one receipt per line. Rerunning is safe, because dcann fe
 duplicate signed lines.`,
 		Example: `  dcann fetch append --key sign.pem alice.grant order.json
   dcann fetch append --key sign.pem --shape purchase alice.grant orders.ndjson`,
-		Args: cli.Exactly("GRANT", "FILE"),
+		Args:        cli.Exactly("GRANT", "FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.file = args[1]

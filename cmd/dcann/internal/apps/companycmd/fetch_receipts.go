@@ -41,7 +41,7 @@ If a receipt is missing, out of order, or void because its key was stolen, the l
 the exit code is 1.`,
 		Example:     `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:        cli.Exactly("GRANT"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchReceipts(c.Context(), opts)
@@ -98,8 +98,9 @@ func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
 		Short: "give up a grant that you no longer need",
 		Long: `Permanently ends the grant. If the grant was replaced, it ends the successor. The holder sees this
 in their receipts.`,
-		Example: `  dcann fetch give-up --key sign.pem alice.grant`,
-		Args:    cli.Exactly("GRANT"),
+		Example:     `  dcann fetch give-up --key sign.pem alice.grant`,
+		Args:        cli.Exactly("GRANT"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchGiveUp(c.Context(), &opts)

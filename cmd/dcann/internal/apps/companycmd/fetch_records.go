@@ -38,7 +38,7 @@ records are printed and the exit code is nonzero.`,
 		Example: `  dcann fetch records --key sign.pem alice.grant purchase
   dcann fetch records --key sign.pem --from 2026-01 --to 2026-03 -o csv alice.grant purchase > alice.csv`,
 		Args:        cli.Exactly("GRANT", "SHAPE"),
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads, cli.PrintsCSV: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.shape = args[1]

@@ -25,8 +25,9 @@ func newFetchSuccessorCommand(s *program.Session) *cobra.Command {
 		Long: `Fetches a replacement grant when the old vault is gone and cannot redirect you. Get the new grant's
 NAME and PROVIDER from the holder. If the holder signed it as the successor of GRANT, with the same
 terms, it is printed and appended to the GRANT file.`,
-		Example: `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
-		Args:    cli.Exactly("GRANT", "NAME", "PROVIDER"),
+		Example:     `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
+		Args:        cli.Exactly("GRANT", "NAME", "PROVIDER"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.name = args[1]

@@ -54,7 +54,7 @@ func newOfferListCommand(s *program.Session) *cobra.Command {
 		Long:        "Lists the offers in the file, offline. To see which ones wallets accept, use dcann offer check.",
 		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	addFileFlag(c, &opts.file)
 	c.RunE = func(*cobra.Command, []string) error { return runOfferList(opts) }
@@ -82,8 +82,9 @@ func newOfferWithdrawCommand(s *program.Session) *cobra.Command {
 		Short: "remove offers from your file",
 		Long: `Removes offers from the file. Wallet hosts drop them at their next poll, usually within ten minutes.
 Existing grants, and your promises in them, stay in force.`,
-		Example: "  dcann offer withdraw city-bike",
-		Args:    cli.AtLeast("ID"),
+		Example:     "  dcann offer withdraw city-bike",
+		Args:        cli.AtLeast("ID"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)

@@ -37,7 +37,8 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
 		Example: `  dcann offer add --key sign.pem --id city-bike --title "10 % off a city bicycle" --tag bicycle,fahrrad \
       --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --life P90D --discount 10 \
       --redirect-uri https://shop.example/accepted did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.listing.ID, "id", "", "your name for the offer, such as city-bike; recorded in the resulting grants")

@@ -31,8 +31,9 @@ func newOfferRenewCommand(s *program.Session) *cobra.Command {
 		Long: `Re-signs offers so that their validity starts now. Without IDs, it renews all unexpired offers. Run
 it weekly from a timer, and after changing your key. An offer that a wallet would reject is left
 unchanged, and the exit code is 1.`,
-		Example: "  dcann offer renew --key sign.pem --file /srv/www" + grant.PathOffers,
-		Args:    cobra.ArbitraryArgs,
+		Example:     "  dcann offer renew --key sign.pem --file /srv/www" + grant.PathOffers,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)

@@ -51,7 +51,8 @@ covers the request. For a sign-in alone, omit all permission flags.`,
   dcann request --key sign.pem --purpose AgeVerification --link 'passport:age_over_18,given_name?' \
       --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…
   dcann request --key sign.pem --sign-in --redirect-uri https://shop.example/back did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	f := c.Flags()
 	opts.add(f)

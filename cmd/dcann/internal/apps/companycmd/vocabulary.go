@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
@@ -36,6 +37,7 @@ arguments, it lists the terms that match all of them, and their direct children.
 special category of data under GDPR Article 9. The exit code is 1 if nothing matches.`,
 		Example: `  dcann vocabulary health
   dcann vocabulary -o json`,
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, words []string) error {
 			return runVocabulary(&vocabularyOptions{session: s, words: words})
 		},

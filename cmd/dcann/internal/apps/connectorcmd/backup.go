@@ -63,7 +63,8 @@ Keep the backup secret: it contains your customers' passport identifiers and the
 It does not contain customer data, your signing key or your settings.`,
 		Example: `  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup
   dcann connector backup --config connector.yaml --keep 7`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
 		if err := output.Configure(a, o.Backups); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
@@ -27,7 +28,8 @@ events, but no customer data.
 
 Start with dcann connector init, which writes the settings. Browsers and vaults must be able to
 reach --http on your accredited domain. Expose --api only to your applications.`,
-		Example: `  dcann connector --config connector/connector.yaml`,
+		Example:     `  dcann connector --config connector/connector.yaml`,
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	})
 	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))
 	return c

@@ -38,7 +38,8 @@ is interrupted, the exit code is nonzero and OUT.progress is kept; rerun the com
 missing. Customers who have not granted the shape do not affect the exit code.`,
 		Example: `  dcann connector export --secret-file shop.secret purchase purchases.csv
   dcann connector export --api http://connector:7481 --secret-file - --from 2026-01 purchase 2026.ndjson`,
-		Args: cli.Exactly("SHAPE", "OUT"),
+		Args:        cli.Exactly("SHAPE", "OUT"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.shape = args[0]
 			opts.config.File = args[1]

@@ -68,7 +68,8 @@ If the company is already registered, pass --company and --sign-key instead of -
       --scope profile,address,purchases --redirect-uri https://shop.example/callback \
       --webhook https://shop.example/webhook --wallet-url https://wallet.example/
   dcann connector init --dir connector`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	f := c.Flags()
 	o := &initOptions{session: a, flags: f}

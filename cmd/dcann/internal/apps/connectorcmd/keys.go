@@ -29,8 +29,9 @@ Run it if a backup or a copy of the connector's database has leaked. Customers a
 are kept. Logins in progress must start again, and existing access tokens stop working.
 
 Restart your applications afterwards, because they may have cached the old public keys.`,
-		Example: "  dcann connector rotate-keys --config connector.yaml",
-		Args:    cli.Exactly(),
+		Example:     "  dcann connector rotate-keys --config connector.yaml",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Quick},
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
 		var done struct{}
 		if err := o.Call(ctx, pathRotateKeys, &done); err != nil {

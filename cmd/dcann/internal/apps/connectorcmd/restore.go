@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/apps/connector/login"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
@@ -37,6 +38,7 @@ login. Customers that you have deleted since the backup (DELETE /v1/customers/{d
 delete them again.`,
 		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	s := Kind.Share(a, c, "config", "data", "store")

@@ -46,7 +46,8 @@ No data leaves this machine, and nothing is kept without --data.`,
   dcann demo --no-story --data demo    then, in another terminal: . demo/env
   dcann demo --full
   dcann demo --once && echo it works`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	}
 
 	c.Flags().BoolVar(&o.Once, "once", false, "exit after the story; the exit code reports success or failure")

@@ -17,8 +17,9 @@ func newLoginCommand(s *program.Session) *cobra.Command {
 		Short: "run a mock OpenID Connect provider, to try dcann attestor",
 		Long: `Serves a mock login that accepts any identity, client ID and secret, and prints its issuer URL.
 Because it checks nothing, it listens only on loopback.`,
-		Example: "  dcann demo login --http localhost:7461",
-		Args:    cli.Exactly(),
+		Example:     "  dcann demo login --http localhost:7461",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	}
 
 	address := c.Flags().String("http", "localhost:7461", "loopback listen address, host:port")

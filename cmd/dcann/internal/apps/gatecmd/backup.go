@@ -48,7 +48,8 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 		Example: `  dcann gate backup --config /etc/dcann/gate.yaml --keep 7
   dcann gate backup --config /etc/dcann/gate.yaml --journal
   dcann gate backup --config gate.yaml --to vault-2026-07-01.backup`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	var o backupOptions

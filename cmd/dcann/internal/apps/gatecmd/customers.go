@@ -103,7 +103,7 @@ closed their passport before that month. To determine that, the gate looks up ev
 to 100 per second. With --retry, the listing resumes after a gate restart.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "month to report, such as 2026-07 (default: this month)")
@@ -196,7 +196,7 @@ func newCustomerShowCommand(a *program.Session) *cobra.Command {
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan, quota, stored data and usage. -o csv prints one row per month.",
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
 		if err := o.call(ctx, pathCustomer, call{Passport: id}, &c); err != nil {
@@ -242,7 +242,8 @@ func newCustomerSetCommand(a *program.Session) *cobra.Command {
 		Short: "change a customer's label, plan or quota",
 		Long: `Changes only the values that you pass. A quota of 0 restores the gate's default. A quota below
 current usage deletes nothing, but blocks new files until usage is below it.`,
-		Example: "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
+		Example:     "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	profile := addProfileFlags(c)
 
@@ -262,7 +263,6 @@ current usage deletes nothing, but blocks new files until usage is below it.`,
 // confirmFlag adds --yes, and returns a function that asks before something is destroyed.
 func confirmFlag(a *program.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
 	prompt := &cli.Prompt{Session: a}
-	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 		if of.Status == "" {
@@ -291,6 +291,7 @@ gate's revocation journal.
 
 Verify independently that the request comes from the customer. Wallets cannot purge, because a thief
 with the device could then destroy data permanently.`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	confirm := confirmFlag(a, c)
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {

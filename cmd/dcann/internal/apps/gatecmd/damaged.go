@@ -23,8 +23,9 @@ func newDamagedCommand(a *program.Session) *cobra.Command {
 cause, blob, passport and file name. To repair a file, copy a good version of its blob into the
 bucket or DATA/files. The gate rechecks it within an hour. With --upstream, the gate cannot detect
 damage.`,
-		Example: "  dcann gate file damaged --config gate.yaml --scrub",
-		Args:    cli.Exactly(),
+		Example:     "  dcann gate file damaged --config gate.yaml --scrub",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	scrub := c.Flags().Bool("scrub", false, "first read and verify all files, at full speed")
 

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
@@ -35,6 +36,7 @@ the whole vault. Unless the vault is tiny, the scan runs in the background, and 
 
 With several gates, run the command on each, because each gate caches passports. It is safe to
 rerun.`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
 	confirm := confirmFlag(a, c)

@@ -78,8 +78,9 @@ func newInviteCommand(a *program.Session) *cobra.Command {
 		Long: `Prints an invitation code for one passport. A gate with --invitations requires a code before it
 gives a passport its first place. The customer who redeems the code gets its label, plan and quota.
 The gate stores only the code's hash.`,
-		Example: `  dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code is valid")
 	profile := addProfileFlags(c)
@@ -103,7 +104,7 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 		Long:        "Lists the invitations from dcann gate invite, oldest first. The gate does not store their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}, listInvitations)
 
 	cancel := atGate(a, &cobra.Command{
@@ -111,8 +112,9 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 		Short: "cancel an unused invitation",
 		Long: `Invalidates the code, and deletes the invitation and its label. Get ID from
 dcann gate invitation list.`,
-		Example: "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
-		Args:    cli.Exactly("ID"),
+		Example:     "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
+		Args:        cli.Exactly("ID"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, func(ctx context.Context, o *operator, args []string) error {
 		in := call{ID: args[0]}
 		if err := o.longCall(ctx, pathCancel, in, new(call)); err != nil { // the gate may have to search for the id

@@ -24,11 +24,11 @@ whether the original is lost or only stopped.
 
 The command watches the bucket for 30 seconds, and refuses if the original is still running. Run it
 on one of the gates that share --store. It is safe to rerun.`,
-		Example: "  dcann gate promote --config gate.yaml",
-		Args:    cli.Exactly(),
+		Example:     "  dcann gate promote --config gate.yaml",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	prompt := &cli.Prompt{Session: a}
-	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		lines := []string{"this gate will delete the files that its own store no longer needs, even if the original still needs them"}

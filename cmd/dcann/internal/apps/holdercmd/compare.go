@@ -59,13 +59,13 @@ func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
 		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			return withPassport(c.Context(), opts, runCompareQuestions)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 
@@ -150,8 +150,9 @@ func newCompareAnswerCommand(s *program.Session) *cobra.Command {
 		Long: `Stores the range that each number falls in, not the number itself, in a separate strand. It then
 shows the coalition's request, and prompts you to grant it. The coalition sees your ranges and your
 passport. Everyone else sees only counts with added noise.`,
-		Example: "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
-		Args:    cli.AtLeast("DID", "NAME=NUMBER"),
+		Example:     "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
+		Args:        cli.AtLeast("DID", "NAME=NUMBER"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			opts.numbers = args[1:]
@@ -159,7 +160,7 @@ passport. Everyone else sees only counts with added noise.`,
 		},
 	}
 
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.provider, "provider", "",
 		"identifier of the provider that stores the answer (default: your strands' provider)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
@@ -210,17 +211,18 @@ type compareWithdrawOptions struct {
 func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 	opts := new(compareWithdrawOptions)
 	c := &cobra.Command{
-		Use:     "withdraw DID",
-		Short:   "revoke your answer, and delete it",
-		Long:    "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
-		Example: "  dcann compare withdraw did:dcann:xz:b…",
-		Args:    cli.Exactly("DID"),
+		Use:         "withdraw DID",
+		Short:       "revoke your answer, and delete it",
+		Long:        "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
+		Example:     "  dcann compare withdraw did:dcann:xz:b…",
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			return withPassportToRevoke(c.Context(), opts, runCompareWithdraw)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	return c
 }
 

@@ -43,14 +43,14 @@ TO, and NAME=NUMBER to one range.
 Groups of fewer than 200 get no chart or rank, because the noise would dominate.`,
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:        cli.AtLeast("DID"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			opts.ranges = args[1:]
 			return withPassport(c.Context(), opts, runCompareShow)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 

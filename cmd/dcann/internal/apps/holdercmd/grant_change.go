@@ -62,13 +62,14 @@ cannot read the grant. If a vault has lost the grant in a restore and refuses to
 your wallet drops the grant without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
-		Args: cli.AtLeast("GRANT"),
+		Args:        cli.AtLeast("GRANT"),
+		Annotations: map[string]string{cli.Effect: cli.Quick},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassportToRevoke(c.Context(), opts, runGrantRevoke)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 
@@ -114,14 +115,15 @@ func newGrantRenewCommand(s *program.Session) *cobra.Command {
 		Long: `Signs a new grant with the same terms, using this device's key, and ends the old one. Your vault
 redirects the company to the new grant, so it does not have to ask you again. An expired grant cannot
 be renewed: start again at the company's site.`,
-		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
-		Args:    cli.AtLeast("GRANT"),
+		Example:     `  dcann grant renew bciqk3v5xa2m --days 30`,
+		Args:        cli.AtLeast("GRANT"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runGrantRenew)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	opts.days.add(c, 0, "renew for fewer days than the original grant")
 	return c
 }
@@ -153,14 +155,15 @@ func newGrantConfirmCommand(s *program.Session) *cobra.Command {
 		Long: `Reactivates grants after your vault was restored from a backup. A restored vault pauses your grants,
 because it may have missed revocations. Confirm the ones that you still want, and revoke the rest.
 If another device has replaced a lost grant, that grant is dropped and its successor applies.`,
-		Example: `  dcann grant confirm bciqk3v5xa2m`,
-		Args:    cli.AtLeast("GRANT"),
+		Example:     `  dcann grant confirm bciqk3v5xa2m`,
+		Args:        cli.AtLeast("GRANT"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runGrantConfirm)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	return c
 }
 

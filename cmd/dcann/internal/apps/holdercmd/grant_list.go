@@ -44,12 +44,12 @@ such as epoch-changed after a sale, appear only with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runGrantList)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	c.Flags().BoolVar(&opts.check, "check", false, "look up the companies; this reveals to their registry who has your grants")
 	c.Flags().BoolVar(&opts.all, "all", false, "include revoked, replaced, dropped and expired grants")
 	return c
@@ -104,13 +104,13 @@ func newGrantShowCommand(s *program.Session) *cobra.Command {
 		Short:       "describe a grant in plain language",
 		Example:     `  dcann grant show bciqk3v5xa2m`,
 		Args:        cli.Exactly("GRANT"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grant = args[0]
 			return withPassport(c.Context(), opts, runGrantShow)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 

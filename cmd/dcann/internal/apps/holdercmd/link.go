@@ -50,15 +50,16 @@ func newLinkGetCommand(s *program.Session) *cobra.Command {
 		Short: "get or renew an identity link by logging in at an attestor",
 		Long: `Prints a URL and waits. Open it in a browser on this machine, and log in to the attestor as usual.
 The link is then verified and stored in your vault. The attestor learns your passport identifier.`,
-		Example: `  dcann link get --kind mobile did:dcann:xz:b…`,
-		Args:    cli.Exactly("ATTESTOR"),
+		Example:     `  dcann link get --kind mobile did:dcann:xz:b…`,
+		Args:        cli.Exactly("ATTESTOR"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.attestor = args[0]
 			return withPassport(c.Context(), opts, runLinkGet)
 		},
 	}
 
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
 	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long to wait for the login")
 	cli.Choices(c, "kind", cli.LinkKinds...)
@@ -102,14 +103,15 @@ func newLinkAddCommand(s *program.Session) *cobra.Command {
 		Short: "import an identity link from an attestor's file",
 		Long: `Verifies an identity link that dcann attest created for your passport, and stores it in your vault.
 FILE can be - for standard input.`,
-		Example: `  dcann link add passport.sd-jwt`,
-		Args:    cli.Exactly("FILE"),
+		Example:     `  dcann link add passport.sd-jwt`,
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return withPassport(c.Context(), opts, runLinkAdd)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	addLinkPlace(c, &opts.at)
 	return c
 }
@@ -148,12 +150,12 @@ func newLinkListCommand(s *program.Session) *cobra.Command {
 such as link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runLinkList)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 
@@ -188,14 +190,15 @@ func newLinkRemoveCommand(s *program.Session) *cobra.Command {
 		Short: "delete an identity link from your vault",
 		Long: `Deletes an identity link. LINK is a name from dcann link list, or a kind if you have only one link
 of that kind. Grants that disclose the link stay active: end them with dcann grant revoke.`,
-		Example: `  dcann link remove mobile`,
-		Args:    cli.Exactly("LINK"),
+		Example:     `  dcann link remove mobile`,
+		Args:        cli.Exactly("LINK"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args[0]
 			return withPassport(c.Context(), opts, runLinkRemove)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 

@@ -87,7 +87,7 @@ func NewOfferShowCommand(s *program.Session) *cobra.Command {
 you view.`,
 		Example:     "  dcann offer show city-bike@shop.example",
 		Args:        cli.Exactly("OFFER"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return runOfferShow(c.Context(), opts)
@@ -137,14 +137,15 @@ which learns nothing until then.
 
 OFFER is ID@DOMAIN, from dcann offer find. If you have already accepted the offer, the command
 prints the link again.`,
-		Example: "  dcann offer accept city-bike@shop.example",
-		Args:    cli.Exactly("OFFER"),
+		Example:     "  dcann offer accept city-bike@shop.example",
+		Args:        cli.Exactly("OFFER"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return withPassport(c.Context(), opts, runOfferAccept)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	walletHostFlag(c)
 	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
 		"strands to grant, all in one vault (default: all that contain only the requested data)")

@@ -124,12 +124,12 @@ func NewOfferFindCommand(s *program.Session) *cobra.Command {
 Offers that pay are listed first, by their total over the grant's duration, followed by discounts.`,
 		Example:     "  dcann offer find --wallet-url https://wallet.example/",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runOfferFind)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	walletHostFlag(c)
 	c.Flags().BoolVar(&opts.all, "all", false, "include offers that match no wish or tag")
 	c.Flags().IntVar(&opts.limit, "limit", 50, "maximum number of offers; 0 lists all")

@@ -36,13 +36,13 @@ saves.`,
 		Example: `  dcann owed
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runOwed)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 

@@ -30,8 +30,9 @@ dcann vault export. It then deletes your places and deactivates the passport.
 Nothing is deleted unless every vault has responded and the export is complete. If the command is
 interrupted, rerun it. After 72 hours, you can remove the passport from its registry with
 dcann passport erase.`,
-		Example: `  dcann passport close --out last-copy.zip`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann passport close --out last-copy.zip`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if opts.out == "-" || opts.out == "" {
 				return program.Usagef("--out: expected the name of a file")
@@ -41,7 +42,7 @@ dcann passport erase.`,
 			})
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
 	c.Flags().BoolVar(&opts.abandon, "abandon", false, "close even if files are damaged or vaults are unreachable; you lose that data")
 	cli.Required(c, "out")

@@ -52,6 +52,7 @@ old grants.`,
 			}
 			return cli.AtLeast("STRAND")(c, args)
 		},
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strands = args
 			run, err := opts.choose(c)
@@ -61,7 +62,7 @@ old grants.`,
 			return withPassport(c.Context(), opts, run)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	f := c.Flags()
 	f.StringVar(&opts.to, "to", "", "identifier of the new provider")
 	f.StringVar(&opts.move.Invitation, "invitation", "", invitationHelp)
@@ -82,7 +83,7 @@ old grants.`,
 // choose checks the flags, and returns what they ask for.
 func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context, *strandMoveOptions, *holder.Passport) error,
 	err error) {
-	opts.move.Final = opts.prompt.Yes
+	opts.move.Final = opts.session.Yes
 	named := c.Flags().Changed("to")
 	if named {
 		opts.move.To, err = program.ParseID(opts.to)

@@ -47,14 +47,15 @@ describe its data: a company can access the strand only if it requests all of th
 is interrupted, rerun it.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
-		Args: cli.Exactly("STRAND"),
+		Args:        cli.Exactly("STRAND"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strand = args[0]
 			return withPassport(c.Context(), opts, runVaultAdd)
 		},
 	}
 
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: your other strands' provider)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	opts.flags.AddDescription(c)
@@ -99,13 +100,13 @@ strand or a folder, lists its files with their size and modification time.
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
 		Args:        cli.AtMost("STRAND"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = strings.Join(args, "")
 			return withPassport(c.Context(), opts, runVaultLs)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	c.Flags().BoolVar(&opts.deleted, "deleted", false, "list deleted and overwritten files that can be restored")
 	return c
 }
@@ -178,13 +179,14 @@ A vault that stores its files on an upstream server does not keep deleted files.
 command warns you first.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
-		Args: cli.Exactly("STRAND[/NAME]"),
+		Args:        cli.Exactly("STRAND[/NAME]"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultRm)
 		},
 	}
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	return c
 }
 
@@ -224,14 +226,15 @@ strand has moved since then, a file without such a version gets its oldest one.`
 		Example: `  dcann vault undelete purchases/2026.json
   dcann vault undelete purchases
   dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
-		Args: cli.Exactly("STRAND[/NAME]"),
+		Args:        cli.Exactly("STRAND[/NAME]"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultUndelete)
 		},
 	}
 
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.version, "version", "", "restore this version, from dcann vault ls --deleted")
 	c.Flags().StringVar(&opts.at, "at", "", "restore the versions from this `time`, such as 2026-03-01T12:00:00Z")
 	return c

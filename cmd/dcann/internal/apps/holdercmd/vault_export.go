@@ -40,8 +40,9 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
   - If the new export lacks anything else, the earlier export is kept as NAME.TIME.zip.
   - If a vault seems to have lost files, FILE stays unchanged. The new export is saved as
     NAME.TIME.zip, and the command fails.`,
-		Example: `  dcann vault export copy.zip`,
-		Args:    cli.Exactly("FILE"),
+		Example:     `  dcann vault export copy.zip`,
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			if opts.file = args[0]; opts.file == "-" || opts.file == "" {
 				return program.Usagef("the exported copy must be written to a file, so that it can be read back and verified")
@@ -49,7 +50,7 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
 			return withPassport(c.Context(), opts, runVaultExport)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	return c
 }
 

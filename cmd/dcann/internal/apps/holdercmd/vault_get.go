@@ -50,13 +50,14 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf
   dcann vault get purchases/scans/ --out Scans`,
-		Args: cli.Exactly("STRAND/NAME"),
+		Args:        cli.Exactly("STRAND/NAME"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultGet)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write to")
 	return c
 }

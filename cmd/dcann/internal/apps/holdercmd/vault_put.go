@@ -53,14 +53,15 @@ requests, the command waits up to the same limit, which --retry can extend.`,
   dcann vault put purchases/scans/ *.pdf
   dcann vault put purchases Receipts
   echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
-		Args: cli.AtLeast("STRAND[/NAME]", "FILE"),
+		Args:        cli.AtLeast("STRAND[/NAME]", "FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.to = args[0]
 			opts.files = hostfs.ExpandWildcards(args[1:])
 			return withPassport(c.Context(), opts, runVaultPut)
 		},
 	}
-	opts.AddFlags(s, c, false)
+	opts.AddFlags(s, c)
 	c.Flags().BoolVar(&opts.replace, "replace", false, "replace a monthly file of records even if that deletes records")
 	return c
 }

@@ -43,7 +43,8 @@ paper: they are the only way to recover the passport if the device is lost or st
 If the command is interrupted, rerun it to continue with the same passport.`,
 		Example: `  dcann wallet init --registry https://registry.example
   id=$(dcann wallet init --sheet sheet.txt)`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runWalletInit(c.Context(), opts)
 		},

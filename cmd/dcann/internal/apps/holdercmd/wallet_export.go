@@ -42,8 +42,9 @@ another machine. It does not include your recovery sheet, or keys outside the wa
 
 The passphrase comes from --passphrase-file or DCANN_PASSPHRASE, or you are prompted twice. The file
 is an age-encrypted tar.gz, so other tools can open it.`,
-		Example: `  dcann wallet export wallet.age`,
-		Args:    cli.Exactly("FILE"),
+		Example:     `  dcann wallet export wallet.age`,
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runWalletExport(opts)
@@ -105,7 +106,8 @@ The copy has the same keys as the original. If the old device is lost, or you wa
 device, use dcann wallet recover instead.`,
 		Example: `  dcann wallet import wallet.age
   dcann wallet import --wallet restored wallet.age`,
-		Args: cli.Exactly("FILE"),
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runWalletImport(opts)

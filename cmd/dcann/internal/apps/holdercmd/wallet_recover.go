@@ -67,7 +67,8 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
   dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet
   dcann wallet recover --new-sheet new.txt sheet.txt           somebody has seen the sheet
   dcann wallet recover --new-sheet new.txt --lost-sheet        the sheet is lost`,
-		Args: cli.AtMost("SHEET"),
+		Args:        cli.AtMost("SHEET"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.arg = strings.Join(args, "")
 			if err := opts.checkSheetFlags(c.Flags().Changed("new-sheet")); err != nil {
@@ -83,7 +84,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
 	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
 	f.BoolVar(&opts.abandon, "abandon", false, "with --new-sheet: give up a newer sheet that a restore of the registry has lost")
-	opts.AddFlags(s, c, true)
+	opts.AddFlags(s, c)
 	return c
 }
 

@@ -35,10 +35,11 @@ type wishAddOptions struct {
 func newWishAddCommand(s *program.Session) *cobra.Command {
 	opts := &wishAddOptions{session: s}
 	c := &cobra.Command{
-		Use:     "add WORDS…",
-		Short:   "add a wish, or change its expiry",
-		Example: `  dcann wish add a bicycle --until March`,
-		Args:    cli.AtLeast("WORDS"),
+		Use:         "add WORDS…",
+		Short:       "add a wish, or change its expiry",
+		Example:     `  dcann wish add a bicycle --until March`,
+		Args:        cli.AtLeast("WORDS"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.text = strings.Join(args, " ")
 			return runWishAdd(opts)
@@ -73,7 +74,7 @@ func newWishListCommand(s *program.Session) *cobra.Command {
 		Short:       "list your wishes",
 		Example:     `  dcann wish list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
 			return runWishList(opts)
 		},
@@ -99,11 +100,12 @@ type wishRmOptions struct {
 func newWishRmCommand(s *program.Session) *cobra.Command {
 	opts := &wishRmOptions{session: s}
 	return &cobra.Command{
-		Use:     "rm WORDS…",
-		Short:   "remove a wish",
-		Long:    "Removes a wish from your wallet. WORDS is its text, as shown by dcann wish list.",
-		Example: `  dcann wish rm a bicycle`,
-		Args:    cli.AtLeast("WORDS"),
+		Use:         "rm WORDS…",
+		Short:       "remove a wish",
+		Long:        "Removes a wish from your wallet. WORDS is its text, as shown by dcann wish list.",
+		Example:     `  dcann wish rm a bicycle`,
+		Args:        cli.AtLeast("WORDS"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.text = strings.Join(args, " ")
 			return runWishRm(opts)

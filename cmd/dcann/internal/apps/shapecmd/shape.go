@@ -45,7 +45,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the shapes",
 		Example:     "  dcann shape list",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
 			var all []shapeView
 			for _, sh := range shape.All() {
@@ -67,7 +67,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
   dcann shape show purchase -o json > purchase.schema.json`,
 		Args:        cli.Exactly("SHAPE"),
 		ValidArgs:   cli.ShapeNames(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			sh, err := cli.ParseShape(args[0])
 			if err != nil {

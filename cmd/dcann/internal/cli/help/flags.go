@@ -15,7 +15,7 @@ import (
 //go:embed flags.txt
 var flagsRead string
 
-// GlobalFlags returns the global flags that c reads. Every command accepts all of them.
+// GlobalFlags returns the global flags that c reads. The root refuses most others.
 func GlobalFlags(c *cobra.Command) *pflag.FlagSet {
 	_, line, _ := strings.Cut(flagsRead, "\n"+c.CommandPath()+":")
 	line, _, _ = strings.Cut(line, "\n")

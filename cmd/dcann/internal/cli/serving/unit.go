@@ -33,7 +33,8 @@ Run each server on a machine as a separate user. --user defaults to the user in 
 rpm unit, or else dcann.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	config := c.Flags().String("config", "", "configuration file for dcann "+words)
 	user := c.Flags().String("user", "dcann", "user that the "+server+" runs as")

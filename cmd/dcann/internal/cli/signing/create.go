@@ -94,7 +94,7 @@ func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) 
 		return nil
 	}
 
-	if !p.Yes {
+	if !p.Session.Yes {
 		return program.Usagef("--provider %s %s, so the strand would not resolve, and nothing was signed: "+
 			"see dcann org list --role provider. If it will become a provider later, add --yes", id, problem)
 	}

@@ -163,7 +163,7 @@ func unkept(s *program.Session, d registry.Disclosure, cause error) error {
 	if flags.Changed("wallet") {
 		return refusal
 	}
-	if yes, _ := flags.GetBool("yes"); !yes {
+	if !s.Yes {
 		return fmt.Errorf("%w, or add --yes to send it unsaved", refusal)
 	}
 

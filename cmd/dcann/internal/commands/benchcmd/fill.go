@@ -62,8 +62,9 @@ order, one per line. Rerun it with the same seed and file to resume after the la
 
 With --accept K, the provider accepts the strands of the first K passports. Together with
 --accreditation-key, that makes the responses look like those in production.`,
-		Example: `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
 			countsInRange := f.n >= 1 && conns >= 1 && accept <= f.n

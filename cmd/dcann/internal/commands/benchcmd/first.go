@@ -24,8 +24,9 @@ func newFirstCommand(a *program.Session) *cobra.Command {
 		Long: `Measures how long a node takes to come back after a restart. It polls one passport, or the node's
 readiness without --id, until the status is 200. It prints the milliseconds since the command
 started, or since --since.`,
-		Example: `  dcann bench first --id did:dcann:xz:b… --since "$(date +%s%N)"`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann bench first --id did:dcann:xz:b… --since "$(date +%s%N)"`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			target, err := parseHost(a, a.Registry)
 			if err != nil {

@@ -75,8 +75,9 @@ bounded reads to the --read nodes, without retries.
 
 Cause the fault yourself while it runs: for example, kill the leader, and leave the leader out of
 --read. An interrupt ends the run early and prints the report.`,
-		Example: `  dcann bench gap --node $N1,$N2,$N3 --read $N2,$N3 --ids ids.txt --duration 10s & sleep 3; kill -9 $LEADER; wait`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann bench gap --node $N1,$N2,$N3 --read $N2,$N3 --ids ids.txt --duration 10s & sleep 3; kill -9 $LEADER; wait`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			badRate := g.readRate <= 0 || g.writeRate < 0
 			if g.writers < 1 || g.duration <= 0 || badRate {

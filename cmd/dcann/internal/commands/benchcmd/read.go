@@ -32,7 +32,7 @@ func newResolveCommand(a *program.Session) *cobra.Command {
 		Short:       "benchmark single lookups",
 		Example:     `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
 				request := t.get(wire.PathIdentifiers + string(ids.at(0)))
@@ -49,10 +49,11 @@ func newBatchCommand(a *program.Session) *cobra.Command {
 	var f readFlags
 	var size int
 	c := &cobra.Command{
-		Use:     "batch --ids FILE",
-		Short:   "benchmark batch lookups",
-		Example: `  dcann bench batch --ids ids.txt --size 1000 --conns 8`,
-		Args:    cli.Exactly(),
+		Use:         "batch --ids FILE",
+		Short:       "benchmark batch lookups",
+		Example:     `  dcann bench batch --ids ids.txt --size 1000 --conns 8`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if size < 1 {
 				return program.Usagef("--size %d: expected at least 1", size)

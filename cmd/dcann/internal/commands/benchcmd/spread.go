@@ -21,8 +21,9 @@ func newSpreadCommand(a *program.Session) *cobra.Command {
 		Short: "benchmark single writes across several nodes",
 		Long: `Works like dcann bench write, but spreads the connections across a cluster's nodes, with one shared
 queue of operations. The results are totals for all nodes.`,
-		Example: `  dcann bench spread --node http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann bench spread --node http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if _, err := f.target(a); err != nil {
 				return err

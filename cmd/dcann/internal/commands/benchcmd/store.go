@@ -46,8 +46,9 @@ func newStoreCommand(a *program.Session) *cobra.Command {
 		Short: "measure the disk usage of a stopped node",
 		Long: `Opens a stopped node's state, and reports its size and how long a snapshot takes. --compact then
 rewrites the whole state, as a node eventually does, and reports how long that takes.`,
-		Example: `  dcann bench store --data ./d --compact`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann bench store --data ./d --compact`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			log := slog.New(slog.NewTextHandler(a.Stderr, nil))
 			r, err := measureData(c.Context(), data, compact, log)

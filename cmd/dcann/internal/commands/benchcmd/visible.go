@@ -94,8 +94,9 @@ func newVisibleCommand(a *program.Session) *cobra.Command {
 		Long: `Repeatedly suspends and reinstates the provider that dcann bench fill created. After each change, it
 polls every node with bounded reads of a passport that has an accepted strand there, until the
 endpoint disappears or reappears.`,
-		Example: `  dcann --registry $N1 bench visible --node $N1,$N2,$N3 --ids ids.txt --accreditation-key d/accreditation.pem`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann --registry $N1 bench visible --node $N1,$N2,$N3 --ids ids.txt --accreditation-key d/accreditation.pem`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if count < 1 || v.patience <= 0 {
 				return program.Usagef("--count must be at least 1, and --patience above 0")

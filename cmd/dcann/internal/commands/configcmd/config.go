@@ -42,7 +42,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
   dcann config check --show /etc/dcann/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a configuration `file` to check, passed as to its server")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: detected from the settings)")

@@ -48,7 +48,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Short:       "print the public key of a key file or a wallet key",
 		Example:     `  dcann key show alice.pem`,
 		Args:        cli.Exactly("KEY"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
 	}
 }
@@ -71,7 +71,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the keys in your wallet directory",
 		Example:     `  dcann key list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }

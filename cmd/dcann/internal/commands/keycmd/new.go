@@ -33,8 +33,9 @@ never overwrites an existing file.`,
 		Example: `  dcann key new --out alice.pem
   dcann key new --alg ES256 --name phone
   dcann key new --seal --out safe.pem`,
-		Args: cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error { return runNew(opts) },
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
+		RunE:        func(*cobra.Command, []string) error { return runNew(opts) },
 	}
 
 	f := c.Flags()

@@ -33,7 +33,8 @@ All commands and servers accept encrypted keys. They read the passphrase from --
 DCANN_PASSPHRASE, or prompt for it in a terminal.`,
 		Example: `  dcann key seal alice.pem
   dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
-		Args: cli.AtLeast("KEY"),
+		Args:        cli.AtLeast("KEY"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.keys = hostfs.ExpandWildcards(args)
 			return runSeal(opts)
@@ -62,12 +63,13 @@ func runSeal(opts *sealOptions) error {
 
 func newUnsealCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "unseal KEY…",
-		Short:   "remove the passphrase from keys",
-		Long:    `Decrypts each key file in place, restoring the original file with mode 0600.`,
-		Example: `  dcann key unseal alice.pem`,
-		Args:    cli.AtLeast("KEY"),
-		RunE:    func(_ *cobra.Command, args []string) error { return runUnseal(s, hostfs.ExpandWildcards(args)) },
+		Use:         "unseal KEY…",
+		Short:       "remove the passphrase from keys",
+		Long:        `Decrypts each key file in place, restoring the original file with mode 0600.`,
+		Example:     `  dcann key unseal alice.pem`,
+		Args:        cli.AtLeast("KEY"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
+		RunE:        func(_ *cobra.Command, args []string) error { return runUnseal(s, hostfs.ExpandWildcards(args)) },
 	}
 }
 

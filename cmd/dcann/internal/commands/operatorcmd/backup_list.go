@@ -36,7 +36,7 @@ future. Like dcann restore, it fails if two timelines overlap.`,
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
 		Args:        cli.AtMost("DIR"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
 	addAnyConfig(c)

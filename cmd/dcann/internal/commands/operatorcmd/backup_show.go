@@ -31,7 +31,7 @@ exit code is 1 if the backup is truncated or modified.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args:        cli.Exactly("FILE"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			settings, err := settingsToRead(a, c, args)
 			if err != nil {

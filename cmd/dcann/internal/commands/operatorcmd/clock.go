@@ -29,8 +29,9 @@ has rebooted since. dcann cluster status shows which nodes have a clock warning.
 
 The command affects only the selected node. It cannot confirm a clock that differs from most nodes
 by more than 5 s.`,
-		Example: `  dcann cluster confirm-clock --config D/n1/node.yaml`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann cluster confirm-clock --config D/n1/node.yaml`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			address, err := flags.address(a, c)
 			if err != nil {

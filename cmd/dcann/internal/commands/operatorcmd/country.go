@@ -77,8 +77,9 @@ zone. The command works offline.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
       --node n1 --node n2 --node n3 \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
-		Args: cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error { return i.run(s) },
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
+		RunE:        func(*cobra.Command, []string) error { return i.run(s) },
 	}
 
 	f := c.Flags()

@@ -35,7 +35,8 @@ Unpack each archive once, as root, in / on a new server with the package install
 owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings.`,
 		Example: `  dcann country pack --dir D
   ssh root@n1.fr.example tar -x -C / < D/n1.tar`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	dir := c.Flags().String("dir", "", "directory created by dcann country init")
 	c.RunE = func(*cobra.Command, []string) error { return packCountry(s, nodeKind, *dir) }

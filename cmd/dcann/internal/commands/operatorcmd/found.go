@@ -29,8 +29,9 @@ name and key, which would sign proofs that the existing passports do not exist.
 
 As a safeguard, the command checks backup-dir, if it is set. It refuses to run if that location
 contains any registry's backups, or cannot be listed.`,
-		Example: `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	node.add(c)

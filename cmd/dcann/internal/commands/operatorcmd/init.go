@@ -74,7 +74,8 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
       --node n1=10.0.0.1:7500,0.0.0.0:443 --node n2=10.0.0.2:7500,0.0.0.0:443 --node n3=10.0.0.3:7500,0.0.0.0:443 \
       --tls-cert cert.pem --tls-key key.pem --zone https://zone.example --zone-root 1.root.json
   dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	i.flags(c.Flags())

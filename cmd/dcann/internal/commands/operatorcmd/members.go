@@ -40,7 +40,8 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
   dcann serve --config D/n4/node.yaml &
   dcann cluster join --config D/n1/node.yaml n4=127.0.0.1:7504
   dcann cluster join --config D/n1/node.yaml --replica r1=127.0.0.1:7505`,
-		Args: cli.Exactly("NAME=HOST:PORT"),
+		Args:        cli.Exactly("NAME=HOST:PORT"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	node.add(c)
@@ -105,8 +106,9 @@ voters. You can stop the node before or after. To add it back, start it and run 
 
 You do not need to remove a node for a short outage. Remove a voter that will not return, because
 it counts towards the quorum until you do.`,
-		Example: `  dcann cluster remove --config D/n1/node.yaml n3`,
-		Args:    cli.Exactly("NAME"),
+		Example:     `  dcann cluster remove --config D/n1/node.yaml n3`,
+		Args:        cli.Exactly("NAME"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			address, err := node.address(a, c)
 			if err != nil {
@@ -138,7 +140,8 @@ stop the leader pauses writes for less time than an election would. A leader tha
 gracefully does it automatically.`,
 		Example: `  dcann cluster transfer --config D/n1/node.yaml
   dcann cluster transfer --config D/n1/node.yaml --to n2`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	node.add(c)

@@ -26,8 +26,9 @@ the log permanently. In that case, start a new log with dcann backup and dcann r
 Run the command on a voter. The registry then ignores that witness's unproven claims until the
 witness cosigns the log again. You cannot overrule a witness that presents a conflicting checkpoint
 signed with the log's own key.`,
-		Example: `  dcann cluster overrule --config D/n1/node.yaml xb`,
-		Args:    cli.Exactly("WITNESS"),
+		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
+		Args:        cli.Exactly("WITNESS"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			address, err := node.address(a, c)
 			if err != nil {

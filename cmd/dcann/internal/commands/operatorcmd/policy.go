@@ -140,7 +140,8 @@ nodes: whoever has it decides which organisations are trusted.`,
 		Example: `  dcann key new --out accreditation.pem
   dcann policy new --country fr --key accreditation.pem --out fr.jwt
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	f := c.Flags()
@@ -185,7 +186,8 @@ An accreditation key that is also in --service is restricted. It can approve and
 revoke, raise an epoch or sign a policy.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	f := c.Flags()

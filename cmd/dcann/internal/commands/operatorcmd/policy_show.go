@@ -24,7 +24,7 @@ which the file alone cannot show. Only the registry can decide whether it may fo
 policy.`,
 		Example:     `  dcann policy show fr.jwt`,
 		Args:        cli.Exactly("FILE"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			text, err := program.ReadStatement(args[0])
 			if err != nil {

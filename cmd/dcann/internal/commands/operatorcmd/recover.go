@@ -51,7 +51,8 @@ do. Also copy their witnesses, zone and zone-root settings.`,
 		Example: `  dcann cluster recover --config D/n2/node.yaml
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 
 	c.Flags().StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")

@@ -40,7 +40,8 @@ old-data-TIME.`,
 		Example: `  dcann cluster reset --config D/n1/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501
   dcann cluster reset --config D/n1/node.yaml --purge`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	c.Flags().StringVar(&from.file, "config", "", "the node's configuration file (as for dcann serve --config)")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
@@ -58,6 +59,7 @@ To add a node to a running cluster, you need no backup: joining copies all data.
   dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
   dcann restore --rehearse scratch --identity backup-key.txt copies
   dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended --metrics-file rehearsal.prom`,
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	o.AddTo(c)

@@ -34,9 +34,10 @@ The Secret has each node's settings, certificate and key as NAME.yaml, NAME.crt 
 also has the other files in DIR/NAME that the settings refer to, such as the checkpoint key. The
 nodes share those files, so all copies must be identical. The CA key and the accreditation key are
 neither needed nor printed.`,
-		Example: `  dcann cluster secret --dir country/D | kubectl -n dcann-country apply -f -`,
-		Args:    cli.Exactly(),
-		RunE:    func(*cobra.Command, []string) error { return runSecret(a, dir) },
+		Example:     `  dcann cluster secret --dir country/D | kubectl -n dcann-country apply -f -`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
+		RunE:        func(*cobra.Command, []string) error { return runSecret(a, dir) },
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "directory created by dcann cluster init")

@@ -58,7 +58,8 @@ Notes, the machine-loss line and "no witness is configured" do not affect the ex
 		Example: `  dcann cluster status --config D/n1/node.yaml
   dcann cluster status --config D/n1/node.yaml --check --retry 0s
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			address, err := node.address(a, c)
 			if err != nil {

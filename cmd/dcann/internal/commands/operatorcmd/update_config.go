@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
@@ -67,8 +68,9 @@ invalid, no file is changed.`,
 		Example: `  dcann cluster update-config --config /etc/dcann/node.yaml
   dcann cluster update-config --config D/n1/node.yaml D/*/node.yaml
   dcann cluster update-config --node n1=10.0.0.1:7500,n2=10.0.0.2:7500,n4=10.0.0.4:7500 D/*/node.yaml`,
-		Args: cobra.ArbitraryArgs,
-		RunE: func(c *cobra.Command, paths []string) error { return u.run(a, c, paths) },
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.Effect: cli.Adds},
+		RunE:        func(c *cobra.Command, paths []string) error { return u.run(a, c, paths) },
 	}
 
 	u.node.add(c)

@@ -36,8 +36,9 @@ data.
 
 The command lists any members that hold the version back, and changes nothing while a member is
 unreachable. JSON and metrics call the cluster version "level".`,
-		Example: `  dcann cluster upgrade --config D/n1/node.yaml`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann cluster upgrade --config D/n1/node.yaml`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			address, err := node.address(a, c)
 			if err != nil {

@@ -100,7 +100,8 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
   dcann org accredit --unsigned decisions.json update.txt
   dcann org queue -o csv > queue.csv
   dcann org accredit --unsigned decisions.json queue.csv`,
-		Args: cli.AtLeast("DID"),
+		Args:        cli.AtLeast("DID"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			return runAccredit(c.Context(), opts, hostfs.ExpandWildcards(args))
 		},
@@ -110,7 +111,6 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
 	opts.examiner.add(f)
 	opts.list.AddColumn(f)
 	f.StringVar(&opts.unsigned, "unsigned", "", "write to this new `file` for dcann sign, without signing or sending")
-	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 	return c
 }
 
@@ -213,7 +213,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key program.Signer, as
 // approve shows an application with the results of its checks. It returns an approval if it has passed them.
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
-	unreviewed := o.prompt.Yes && o.unsigned == ""
+	unreviewed := o.prompt.Session.Yes && o.unsigned == ""
 	if unreviewed && asked.IsFirst() && !asked.HandedIn() { // there is no change to point out
 		o.confirmed = asked.Summary()
 	} else {

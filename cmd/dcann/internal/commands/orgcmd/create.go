@@ -37,7 +37,8 @@ organisation.`,
       --role provider --domain vault.example --endpoint https://vault.example/
   dcann org create --rotation shop.pem --name Shop --role company --domain shop.example \
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	f := c.Flags()

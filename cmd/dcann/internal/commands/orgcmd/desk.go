@@ -34,8 +34,9 @@ To rotate the token, delete that file and restart the command.`,
 		Example: `  dcann org desk --data desk
   dcann sign --key accreditation.pem --out signed.json decisions.json
   dcann submit signed.json`,
-		Args: cli.Exactly(),
-		RunE: func(c *cobra.Command, _ []string) error { return runDesk(c.Context(), s, opts) },
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Serves},
+		RunE:        func(c *cobra.Command, _ []string) error { return runDesk(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.data, "data", "", "`directory` for the notes and the link")

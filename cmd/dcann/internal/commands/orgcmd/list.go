@@ -23,7 +23,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Short:       "show an organisation's record",
 		Example:     `  dcann org show did:dcann:xz:b…`,
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
 	}
 }
@@ -53,7 +53,7 @@ get the next. For pending applications, use dcann org queue.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
 	f := c.Flags()

@@ -21,7 +21,8 @@ func NewOrgCommand(s *program.Session) *cobra.Command {
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
 		Long: `Deactivates an organisation, so that it no longer resolves. A stronger rotation key can undo this
 for 72 hours, with dcann passport recover. After that, the deactivation is permanent.`,
-		Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
+		Example:     `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}, false, wallet.Deactivate)
 	group := cli.Group("org", "register, look up and accredit companies and providers",
 		`An organisation registers itself with dcann org create. It is pending until the registry operator

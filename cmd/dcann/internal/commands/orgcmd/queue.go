@@ -37,7 +37,7 @@ A domain that does not respond within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
@@ -95,7 +95,7 @@ nothing, so you can run it from a timer. The exit code is 1 if a domain responds
 identifier, or else 3 if one is unreachable. To suspend an organisation, use dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
 	}
 	x.add(c.Flags())

@@ -90,6 +90,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 			return program.Usagef("dcann org status needs --accreditation-key and --status, since it changes a status. "+
 				"To see the status, run: dcann org show %s", args[0])
 		},
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.organisation = args[0]
 			return runStatus(c.Context(), opts)
@@ -97,7 +98,6 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.status, "status", "", "active, suspended, revoked or declined")
-	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, signing.YesHelp)
 	cli.Required(c, "accreditation-key", "status")
 	cli.Choices(c, "status", decisions...)
 	return c

@@ -39,6 +39,7 @@ statement is sent to the passport's registry, with proof of the provider's recor
 		Example: `  dcann strand accept --key vault.pem --id purchases --path s/8f3c did:dcann:xz:b…
   dcann strand accept --key vault.pem --strand WyJ… --path s/8f3c did:dcann:xz:b…
   dcann strand accept --key vault.pem --path-column folder customers.csv -o csv --out accepted.csv`,
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, true)
 }
 
@@ -52,6 +53,7 @@ func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
 ` + acceptListHelp,
 		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…
   dcann strand withdraw --key vault.pem --id purchases closed-accounts.txt`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}, false)
 }
 
@@ -94,7 +96,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 	}
 
 	c.Args = cli.AtLeast("DID")
-	c.Annotations = map[string]string{cli.PrintsCSV: "yes"}
+	c.Annotations[cli.PrintsCSV] = "yes"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
 		opts.hasPath = f.Changed("path") || opts.path != ""

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
@@ -54,6 +55,7 @@ A gate does this automatically.`,
   dcann org update --unsigned change.json --name "Vault Two" --domain two.example did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
   dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	f := c.Flags()
 	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp)

@@ -56,6 +56,7 @@ A retired key can no longer sign, but its existing signatures stay valid. Removi
 everything that it signed.`,
 		Example: `  dcann passport update --key alice.pem --grant-key phone.pem did:dcann:xz:b…
   dcann passport update --key alice.pem --retire grant-1 --grant-key grant-2=new.pem did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	opts.keys.addEditFlags(c.Flags())
 	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "IDs of listed keys to retire")
@@ -100,6 +101,7 @@ the passport, use dcann passport recover instead.`,
 		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…
   dcann passport rotate --key safe.pem --rotation safe.pem,new.pem --remove grant-1 \
       --grant-key grant-2=new-grant.pem did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	c.Flags().StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
 	opts.keys.addEditFlags(c.Flags())

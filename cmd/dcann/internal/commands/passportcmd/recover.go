@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -48,6 +49,7 @@ signed. The command shows which listed keys remain.`,
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem --remove grant-1 did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -65,7 +66,7 @@ strands; dcann resolve shows only the public view. For a deactivated or erased p
 what remains.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, runShow)
 }
 

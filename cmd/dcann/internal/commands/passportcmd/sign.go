@@ -77,7 +77,8 @@ The operator's approval then gets the same time.`,
 		Example: `  dcann passport rotate --unsigned change.json --rotation z6Mk…,new.pem did:dcann:xz:b…
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
-		Args: cli.Exactly("UNSIGNED"),
+		Args:        cli.Exactly("UNSIGNED"),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runSign(c.Context(), opts)
@@ -88,7 +89,6 @@ The operator's approval then gets the same time.`,
 	f.StringVar(&opts.out, "out", "", "new `file` for the signed output (default: standard output)")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
 	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
-	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the prompt; required without a terminal if the change removes something")
 	cli.Required(c, "key")
 	return c
 }

@@ -43,7 +43,7 @@ It verifies every signature locally, and the chain back to the first operation, 
 identifier.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.args = args
 			return runHistory(c.Context(), opts)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
@@ -35,7 +36,8 @@ update. The old proof is kept in proofs/lost.
 
 If the lost change replaced your only key, run the command with the old key, then with the new one.
 The exit code is 1 while resolvers would still reject the record, or a replaced first key is valid.`,
-		Example: fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
+		Example:     fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
+		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	s.Zone.Add(c.Flags())
 	own := of == "passport"

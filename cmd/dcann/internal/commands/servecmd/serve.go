@@ -51,7 +51,8 @@ dropped, and their number is logged.`,
   dcann serve --data /var/lib/dcann --policy fr.jwt --http :443 --tls-cert c.pem --tls-key k.pem
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml
   dcann serve --config cluster/n1/node.yaml`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	}
 	s.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/errtext"
@@ -41,7 +42,7 @@ path.`,
   dcann health https://n1.fr.example,https://n2.fr.example,https://n3.fr.example
   dcann health --retry 60s https://vault.example/dcann/readyz`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runHealth(c.Context(), s, args) },
 	}
 }

@@ -32,7 +32,7 @@ file. A later trust file rejects the proof once a checkpoint key or witness key 
 		Example: `  dcann prove did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	c.Flags().StringVar(&opts.version, "version", "", "prove the record as of this operation")
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -101,7 +101,7 @@ more.`,
   dcann resolve - < identifiers.txt
   dcann resolve customers.csv -o csv --out resolved.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		for _, arg := range args {

@@ -52,7 +52,7 @@ prints the nodes' last log with a warning. It fails if a restored node has not s
   dcann trust --from D/trust.txt > next-trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.from, "from", "", "keep the witnesses and the quorum of this trust `file`")

@@ -55,7 +55,7 @@ The exit code is 0 if all bundles and grants are valid, and 1 otherwise.`,
   dcann verify --trust trust.txt alice.json alice.grant
   dcann verify --trust last-year.trust.txt --at seal last-year.json`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
 	cli.Choices(c, "at", "now", "seal")

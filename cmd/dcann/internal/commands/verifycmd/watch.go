@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
@@ -55,7 +56,7 @@ from this registry. If it is, discard everything and restart with --after start.
   dcann watch --after 1795000000000.1200 -o json
   dcann watch did:dcann:xz:b…`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.after, "after", wire.CursorStart, "resume after this cursor; start is the beginning of the journal")

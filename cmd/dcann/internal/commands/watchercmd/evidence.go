@@ -28,8 +28,9 @@ The exit code is 0 if the file proves misbehaviour, and 1 if it proves nothing.
 
 A "clock" claim is weaker than the others. It relies on the named witnesses' clocks, and anyone can
 submit an old checkpoint to a witness that has not seen a newer one.`,
-		Example: `  dcann evidence --trust trust.txt fork.evidence`,
-		Args:    cli.Exactly("FILE"),
+		Example:     `  dcann evidence --trust trust.txt fork.evidence`,
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			trust, err := readTrust(s, proof.ParseLogs)
 			if err != nil {

@@ -72,6 +72,7 @@ restore an older copy of --data: start over with a new key instead.`,
 		Example: `  dcann key new --out witness.pem
   dcann witness key --key witness.pem --name example.org/witness
   dcann witness --trust trust.txt --data ./w --key witness.pem --name example.org/witness`,
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	})
 	c.AddCommand(newKeyCommand(s))
 	return c
@@ -84,8 +85,9 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 		Short: "print the public key of a witness or an auditor, for trust files",
 		Long: `Prints the public key in the format for a trust file's "witness" line, which auditors also use.
 Never use one key for both roles: its witness cosignatures could be passed off as audits.`,
-		Example: `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
-		Args:    cli.Exactly(),
+		Example:     `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
 	c.Flags().StringVar(&p.key, "key", "", "the key file")

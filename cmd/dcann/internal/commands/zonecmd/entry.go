@@ -53,8 +53,9 @@ The command fails if a restored node has not started its new log.`,
       --endpoint https://registry.example > fr.json
   dcann zone entry --cluster D --endpoint https://registry.example \
       --add-checkpoint-key next-key.pem > fr.json`,
-		Args: cli.Exactly(),
-		RunE: func(c *cobra.Command, _ []string) error { return options.run(c.Context(), s, read) },
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
+		RunE:        func(c *cobra.Command, _ []string) error { return options.run(c.Context(), s, read) },
 	}
 
 	options.add(c.Flags())

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
@@ -75,6 +76,7 @@ zone's registries for a newer zone, and adopts it if it verifies; --once skips t
 stores a copy under --data, ideally on another disk, and never signs anything older than that copy.`,
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
+		Annotations: map[string]string{cli.Effect: cli.Serves},
 	})
 
 	unit := c.Flags().Bool("systemd-unit", false, "print a systemd unit for this command, and exit")

@@ -80,8 +80,9 @@ proposal can already include countries: see dcann zone propose --help. With thre
 --need-auditors defaults to a majority.`,
 		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
     --online-key z6Mk… --out first.json`,
-		Args: cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error { return change.propose(nil) },
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
+		RunE:        func(*cobra.Command, []string) error { return change.propose(nil) },
 	}
 	change.add(c.Flags())
 	c.Flags().BoolVar(&change.test, "test", false, "create a permanent test network, which allows countries such as xa, http and private addresses")
@@ -109,7 +110,8 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 		Example: `  dcann zone propose --dir zone --out p.json --country fr.json --decision 2027/3 --reason admitted
   dcann zone propose --dir zone --out p.json --status fr=suspended --decision 2027/9 --reason "its log forked"
   dcann zone propose --dir zone --out p.json --member ben=z6Mk…      Ben has lost his key`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	f := c.Flags()

@@ -92,7 +92,7 @@ The exit code is 1 if a registry's response is invalid, 3 if one is missing or s
 0.`,
 		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
 	s.Zone.Add(c.Flags())
@@ -166,8 +166,9 @@ func newVerifyCommand(s *program.Session) *cobra.Command {
 		Short: "verify a zone's files as a new client would",
 		Long: `Verifies each --zone location: all signatures from the pinned root onwards, the times, and the rules
 for countries. It queries no registry and keeps no state, so it cannot detect a rollback.`,
-		Example: `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
 	flags.Add(c.Flags())
@@ -211,7 +212,7 @@ The zone's other logs are listed in lines that start with #dcann-former-log. The
 only for the earlier history of moved passports.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:        cli.Exactly("COUNTRY"),
-		Annotations: map[string]string{program.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
 	s.Zone.Add(c.Flags())

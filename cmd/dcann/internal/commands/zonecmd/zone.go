@@ -43,8 +43,9 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 		Short: "generate a board member's key, or the online key",
 		Long: `Generates an Ed25519 key, and prints its public key for dcann zone init or propose. Board members
 should generate and keep their keys on an offline machine.`,
-		Example: `  dcann zone key --out anna.pem`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann zone key --out anna.pem`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
@@ -79,7 +80,8 @@ records the last version that you signed. Only a zone's first proposal needs nei
 --zone-root.`,
 		Example: `  dcann zone sign --dir /stick/zone --zone-root 1.root.json /stick/proposal.json
   dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
-		Args: cli.Exactly("PROPOSAL"),
+		Args:        cli.Exactly("PROPOSAL"),
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "a copy of the currently published zone")
@@ -168,8 +170,9 @@ func newPublishCommand(s *program.Session) *cobra.Command {
 		Long: `Writes a signed proposal's files into the zone's directory, which any web server can serve. If
 members signed separate copies, pass all of them. If the proposal changes the online key, pass the
 new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
-		Example: `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
-		Args:    cobra.ArbitraryArgs,
+		Example:     `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")

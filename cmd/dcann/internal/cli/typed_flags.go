@@ -1,0 +1,68 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// harmless are the global flags that every command accepts. The first two only bound a wait, and -o also formats errors.
+var harmless = []string{"timeout", "retry", "output"}
+
+// CheckFlags refuses a typed flag that would have no effect: a global flag that is not among those that c reads, and the first of
+// two values. Environment variables are not checked, because they are set for many commands at once.
+func CheckFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
+	if c.Annotations[Effect] == "" { // it prints help or completions
+		return nil
+	}
+
+	earlier := map[string]string{}
+	return eachTyped(s, c, func(f *pflag.Flag, value string) error {
+		isGlobal := c.Root().PersistentFlags().Lookup(f.Name) == f
+		if isGlobal && read.Lookup(f.Name) == nil && !slices.Contains(harmless, f.Name) {
+			return program.Usagef("%s does not use --%s: leave it out. To set it for all commands that do, use %s",
+				c.CommandPath(), f.Name, program.Variable(f.Name))
+		}
+
+		if first, repeated := earlier[f.Name]; repeated && first != value && takesOneValue(f) && !lastWins(c, f.Name) {
+			return program.Usagef("--%s is given twice with different values, but takes only one: "+
+				"leave one out, or run the command once for each", f.Name)
+		}
+		earlier[f.Name] = value
+		return nil
+	})
+}
+
+// eachTyped calls visit for each flag on the command line, in order, until it returns an error.
+func eachTyped(s *program.Session, c *cobra.Command, visit func(f *pflag.Flag, value string) error) (err error) {
+	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
+	typed.AddFlagSet(c.Flags())
+	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error { // they were parsed before, without an error
+		err = visit(f, value)
+		return err
+	})
+	return err
+}
+
+func takesOneValue(f *pflag.Flag) bool {
+	_, isList := f.Value.(pflag.SliceValue)
+	return !isList && !strings.HasPrefix(f.Value.Type(), "stringTo")
+}
+
+// passedByUnits has the flags that the packaged systemd units pass before $OPTIONS, by the name of the command.
+var passedByUnits = map[string]string{
+	"backup":  "config default-dir keep retry changes journal",
+	"restore": "config identity rehearse unattended metrics-file",
+	"audit":   "data",
+	"witness": "data",
+	"keep":    "data dir",
+}
+
+// lastWins reports whether a later value of a flag overrides an earlier one.
+func lastWins(c *cobra.Command, flag string) bool {
+	return slices.Contains(strings.Fields(passedByUnits[c.Name()]), flag)
+}
