@@ -13,10 +13,6 @@ updates:
         versions: ['>= 1.8']
       - dependency-name: github.com/hashicorp/go-metrics
         versions: ['>= 0.7']
-      - dependency-name: github.com/theupdateframework/go-tuf/v2
-        versions: ['>= 2.5']
-      - dependency-name: github.com/spf13/pflag
-        versions: ['>= 1.1']
 
   - package-ecosystem: npm
     directories: [/.ci/lint, /registry/client/js, /scripts/noble]

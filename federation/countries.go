@@ -2,12 +2,11 @@ package federation
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/registry"

@@ -2,13 +2,12 @@ package registry
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"

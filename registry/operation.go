@@ -3,10 +3,9 @@ package registry
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry/jws"
 )

@@ -1,8 +1,8 @@
 package resolver
 
 import (
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"

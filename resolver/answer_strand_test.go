@@ -1,11 +1,10 @@
 package resolver
 
 import (
+	"encoding/json/v2"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/wire"
 )

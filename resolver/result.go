@@ -1,12 +1,11 @@
 package resolver
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"math"
 	"slices"
 	"sort"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"

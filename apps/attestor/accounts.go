@@ -2,12 +2,12 @@ package attestor
 
 import (
 	"crypto/sha256"
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/dcann/dcann/internal/formatversion"

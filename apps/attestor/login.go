@@ -2,6 +2,7 @@ package attestor
 
 import (
 	"crypto/rand"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"golang.org/x/oauth2"
 
 	"github.com/dcann/dcann/apps/attestor/attest"

@@ -1,13 +1,12 @@
 package coalition
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/formatversion"

@@ -2,12 +2,11 @@ package coalition
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/formatversion"

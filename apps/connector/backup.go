@@ -2,12 +2,11 @@ package connector
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"io"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/backups/frames"

@@ -3,9 +3,8 @@ package connector
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json/v2"
 	"errors"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/backups/lastbackup"

@@ -2,12 +2,11 @@ package gate_test
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"

@@ -1,14 +1,13 @@
 package gate_test
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/registry/vault"

@@ -1,11 +1,10 @@
 package gate
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"net/url"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/registry/grant"

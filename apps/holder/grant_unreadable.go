@@ -1,11 +1,10 @@
 package holder
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/holder/advice"
 	"github.com/dcann/dcann/apps/holder/lifecycle"

@@ -3,11 +3,10 @@ package offers
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"

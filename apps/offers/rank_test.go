@@ -1,13 +1,12 @@
 package offers
 
 import (
+	"encoding/json/v2"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

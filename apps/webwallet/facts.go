@@ -1,13 +1,13 @@
 package webwallet
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"net/http"
 	"strings"
 	"time"
 
 	bip39 "github.com/blinklabs-io/go-bip39"
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"

@@ -2,11 +2,10 @@ package webwallet
 
 import (
 	"context"
+	"encoding/json/v2"
 	"log/slog"
 	"net/http"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/offers"
 	"github.com/dcann/dcann/federation/fetch"

@@ -18,7 +18,7 @@ import (
 // Entry is what a country's operator asks the board to change. A member that it omits keeps its published value. Its keys are
 // added to the published ones, and a key ends only if Drop names it, or if a new log or a key in Allowed replaces it.
 type Entry struct {
-	federation.Country `json:",inline"`
+	federation.Country
 
 	// Created is zero in an entry that was written by hand, or by a release before 0.20.0. Such an entry lists all keys that
 	// it wants.

@@ -11,14 +11,14 @@ package board
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/theupdateframework/go-tuf/v2/metadata"
 
 	"github.com/dcann/dcann/federation"

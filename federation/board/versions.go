@@ -2,6 +2,7 @@ package board
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/theupdateframework/go-tuf/v2/metadata"
 
 	"github.com/dcann/dcann/federation"

@@ -3,9 +3,8 @@
 package formatversion
 
 import (
+	"encoding/json/v2"
 	"fmt"
-
-	"github.com/go-json-experiment/json"
 )
 
 // Check returns an error if version is above known, the newest version of the format that this release reads.

@@ -16,7 +16,7 @@ import (
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
-	jwx "github.com/lestrrat-go/jwx/v3/jwk"
+	jwx "github.com/lestrrat-go/jwx/v4/jwk"
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/text/encoding/unicode"
 
@@ -34,7 +34,7 @@ func block(kind string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }
 
-func asJWK(key any) string { return string(must(json.Marshal(must(jwx.Import(key))))) }
+func asJWK(key any) string { return string(must(json.Marshal(must(jwx.Import[jwx.Key](key))))) }
 
 // newKeys returns an Ed25519 key and a P-256 key.
 func newKeys() []crypto.Signer {

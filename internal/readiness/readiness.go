@@ -2,10 +2,9 @@
 package readiness
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Query selects the JSON form. The Accept header does not, because many monitors that match the text accept JSON by default.
@@ -16,7 +15,7 @@ type Report struct {
 	Ready    bool     `json:"ready"`
 	Problem  string   `json:"problem,omitzero"` // why the server is not ready
 	Warnings []string `json:"warnings,omitempty"`
-	Server   `json:",inline"`
+	Server
 }
 
 // Server describes the server that has responded.

@@ -3,13 +3,12 @@ package api
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"

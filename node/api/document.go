@@ -1,9 +1,8 @@
 package api
 
 import (
+	"encoding/json/jsontext"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"

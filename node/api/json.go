@@ -2,11 +2,10 @@ package api
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"strconv"
 	"unicode/utf8"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // responseJSON replaces text that is not UTF-8. Our types cannot repeat a member, so it spares the search for duplicates.

@@ -2,9 +2,8 @@ package api
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry/jws"
 )

@@ -2,12 +2,12 @@ package api
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"testing"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/internal/testkit"

@@ -1,7 +1,7 @@
 package api
 
 import (
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"

@@ -1,12 +1,11 @@
 package api
 
 import (
+	"encoding/json/jsontext"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"

@@ -1,11 +1,10 @@
 package api
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"

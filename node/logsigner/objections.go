@@ -1,14 +1,13 @@
 package logsigner
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"slices"
 	"sync"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/vfsutil"

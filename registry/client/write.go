@@ -3,12 +3,11 @@ package client
 import (
 	"bytes"
 	"context"
+	"encoding/json/jsontext"
 	"fmt"
 	"iter"
 	"net/http"
 	"sync/atomic"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"

@@ -3,12 +3,11 @@ package grant
 import (
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/json/v2"
 	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"

@@ -1,10 +1,9 @@
 package grant
 
 import (
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry/jws"
 )

@@ -3,13 +3,12 @@ package grant
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding/json/jsontext"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"

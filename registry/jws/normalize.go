@@ -3,10 +3,9 @@ package jws
 import (
 	"bytes"
 	"crypto/elliptic"
+	"encoding/json/v2"
 	"math/big"
 	"slices"
-
-	"github.com/go-json-experiment/json"
 )
 
 // Normalize returns a compact JWS with its ES256 signature in the low form, the only one that [Message.Verify] accepts.

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	jwxjwa "github.com/lestrrat-go/jwx/v3/jwa"
-	jwxjws "github.com/lestrrat-go/jwx/v3/jws"
+	jwxjwa "github.com/lestrrat-go/jwx/v4/jwa"
+	jwxjws "github.com/lestrrat-go/jwx/v4/jws"
 )
 
 // vector is one signed message and everything that follows from its text.

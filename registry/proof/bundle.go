@@ -3,9 +3,8 @@ package proof
 import (
 	"bytes"
 	"encoding/base64"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/registry"

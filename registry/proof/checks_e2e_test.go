@@ -4,6 +4,7 @@ package proof
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"fmt"
 	"go/ast"
 	"go/format"
@@ -19,8 +20,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 )
 
 // This file shows that the vectors enforce each check of the verifier. A check is a condition that leads to an error, or one

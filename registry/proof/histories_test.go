@@ -1,12 +1,11 @@
 package proof
 
 import (
+	"encoding/json/v2"
 	"os"
 	"path/filepath"
 	"reflect"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
 )

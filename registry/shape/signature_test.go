@@ -3,12 +3,11 @@ package shape_test
 import (
 	"bytes"
 	"cmp"
+	"encoding/json/v2"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"

@@ -2,13 +2,12 @@ package vault
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"errors"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/httpheader"

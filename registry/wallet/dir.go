@@ -1,6 +1,8 @@
 package wallet
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,9 +11,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/hostfs"

@@ -2,11 +2,10 @@ package walletdir
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"

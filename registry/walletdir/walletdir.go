@@ -2,10 +2,9 @@
 package walletdir
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"path/filepath"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/formatversion"

@@ -2,14 +2,13 @@ package wire
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"math"
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/httpheader"

@@ -3,11 +3,10 @@ package company
 import (
 	"bytes"
 	"context"
+	"encoding/json/jsontext"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"

@@ -1,14 +1,13 @@
 package company_test
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"

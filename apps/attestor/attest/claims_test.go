@@ -1,11 +1,10 @@
 package attest_test
 
 import (
+	"encoding/json/v2"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/attestor/attest"
 	"github.com/dcann/dcann/registry/grant"

@@ -5,6 +5,7 @@ package compare
 
 import (
 	"crypto/sha256"
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"regexp"
@@ -12,8 +13,6 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/registry"

@@ -3,13 +3,12 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/apps/connector/recordtext"
 	"github.com/dcann/dcann/registry/grant"

@@ -2,12 +2,12 @@ package login
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/zitadel/oidc/v3/pkg/oidc"
 
 	"github.com/dcann/dcann/apps/connector/customers"

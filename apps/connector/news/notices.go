@@ -2,12 +2,11 @@ package news
 
 import (
 	"context"
+	"encoding/json/v2"
 	"io"
 	"net/http"
 	"strconv"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"

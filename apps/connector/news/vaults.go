@@ -3,12 +3,11 @@ package news
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/internal/errtext"

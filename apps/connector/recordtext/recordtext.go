@@ -4,13 +4,12 @@ package recordtext
 
 import (
 	"bufio"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"strings"
 	"unicode"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/registry"

@@ -2,12 +2,11 @@ package recordtext
 
 import (
 	"encoding/csv"
+	"encoding/json/v2"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/resolver/company"

@@ -2,6 +2,7 @@ package copyfile
 
 import (
 	"archive/zip"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"

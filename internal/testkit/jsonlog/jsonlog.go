@@ -2,11 +2,10 @@
 package jsonlog
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"strings"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Check returns an error for the first line that is not one JSON object with time, level and msg, that has a key twice, or in which

@@ -3,6 +3,7 @@
 package countries
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,8 +13,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"

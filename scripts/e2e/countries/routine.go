@@ -1,13 +1,12 @@
 package countries
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/testkit/rogue"

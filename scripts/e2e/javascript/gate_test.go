@@ -3,6 +3,7 @@
 package javascript
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -11,8 +12,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"

@@ -5,6 +5,7 @@ package programs
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json/v2"
 	"fmt"
 	"hash/crc32"
 	"regexp"
@@ -13,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/jackc/pgx/v5"
 
 	"github.com/dcann/dcann/apps/connector/customers"

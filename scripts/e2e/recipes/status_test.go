@@ -5,6 +5,7 @@ package recipes
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,8 +14,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/testkit"

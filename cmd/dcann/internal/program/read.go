@@ -3,12 +3,11 @@ package program
 import (
 	"bytes"
 	"context"
+	"encoding/json/jsontext"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/input"

@@ -67,7 +67,7 @@ func referenceSection(c *cobra.Command) string {
 	if c.Example != "" {
 		parts = append(parts, "Examples:\n"+c.Example)
 	}
-	if flags := c.LocalFlags().FlagUsages(); flags != "" {
+	if flags := help.FlagUsages(c.LocalFlags()); flags != "" {
 		parts = append(parts, "Flags:\n"+strings.TrimRight(flags, "\n"))
 	}
 	if global := program.FlagNames(help.GlobalFlags(c)); global != nil {

@@ -1,13 +1,13 @@
 package desk
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
@@ -18,12 +18,12 @@ import (
 
 // note is a decision of the clerk. Its verdict is empty if it takes the one before back.
 type note struct {
-	accreditation.Decision `json:",inline"`
-	Head                   registry.OpID `json:"head"`
-	At                     time.Time     `json:"at"`
-	Uses                   []string      `json:"uses,omitempty"`   // that waited
-	Contact                string        `json:"contact,omitzero"` // from the applicant's domain
-	Saved                  time.Time     `json:"saved,omitzero"`   // when it first went into a file to be signed
+	accreditation.Decision
+	Head    registry.OpID `json:"head"`
+	At      time.Time     `json:"at"`
+	Uses    []string      `json:"uses,omitempty"`   // that waited
+	Contact string        `json:"contact,omitzero"` // from the applicant's domain
+	Saved   time.Time     `json:"saved,omitzero"`   // when it first went into a file to be signed
 }
 
 // about reports whether the note is about the application as it is now.

@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/hostfs"

@@ -2,9 +2,9 @@ package companycmd
 
 import (
 	"context"
+	"encoding/json/v2"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"

@@ -2,11 +2,10 @@ package demo
 
 import (
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"os"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 )
 
 // DefaultApp is where the demonstration expects the reader's own web application.

@@ -4,13 +4,12 @@ package demo
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/shop"
 	"github.com/dcann/dcann/internal/testkit"

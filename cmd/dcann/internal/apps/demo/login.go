@@ -6,13 +6,12 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	_ "embed"
+	"encoding/json/v2"
 	"html/template"
 	"net"
 	"net/http"
 	"net/url"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/apps/attestor/attest"
 	"github.com/dcann/dcann/internal/service"

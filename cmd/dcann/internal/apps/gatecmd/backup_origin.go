@@ -1,9 +1,8 @@
 package gatecmd
 
 import (
+	"encoding/json/v2"
 	"os"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/durable"

@@ -1,6 +1,7 @@
 package gatecmd
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net"
@@ -8,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

@@ -2,9 +2,9 @@
 package shapecmd
 
 import (
+	"encoding/json/jsontext"
 	"io"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -84,12 +85,26 @@ func usage(c *cobra.Command) string {
 		add(g.Heading, g.rows())
 	}
 
-	add("Flags", c.LocalFlags().FlagUsages())
-	add("Global Flags", GlobalFlags(c).FlagUsages())
+	add("Flags", FlagUsages(c.LocalFlags()))
+	add("Global Flags", FlagUsages(GlobalFlags(c)))
 	if c.HasAvailableSubCommands() {
 		sections = append(sections, fmt.Sprintf(`Use "%s [command] --help" for more information about a command.`, c.CommandPath()))
 	}
 	return strings.Join(sections, "\n\n")
+}
+
+// FlagUsages returns the rows of a help for these flags. A switch has only its name there, without pflag's [=true|false].
+func FlagUsages(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		row := *f
+		if f.Value.Type() == "bool" {
+			row.Value = struct{ pflag.Value }{f.Value} // hides the method by which pflag knows a switch
+		}
+		shown.AddFlag(&row)
+	})
+	return shown.FlagUsages()
 }
 
 // Group is a list of commands in a help.

@@ -2,6 +2,7 @@ package benchcmd
 
 import (
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"maps"
@@ -12,7 +13,6 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/wire"

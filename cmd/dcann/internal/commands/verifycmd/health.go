@@ -90,9 +90,9 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 	}
 
 	result := struct {
-		Answer           string `json:"answer"`
-		Ready            bool   `json:"ready"`
-		readiness.Server `json:",inline"`
+		Answer string `json:"answer"`
+		Ready  bool   `json:"ready"`
+		readiness.Server
 	}{plain.text, true, described.Server}
 	return s.Show(result, func(w io.Writer) {
 		if result.Role != "" && s.SaysToTerminal() {
@@ -133,7 +133,7 @@ type serverHealth struct {
 	Warnings []string `json:"warnings"`
 	Problem  string   `json:"problem,omitzero"` // why it is not ready
 
-	readiness.Server `json:",inline"`
+	readiness.Server
 }
 
 func (h serverHealth) cells() []string {

@@ -2,11 +2,10 @@ package render
 
 import (
 	"encoding/hex"
+	"encoding/json/jsontext"
 	"fmt"
 	"io"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
