@@ -140,6 +140,14 @@ func (p *trustParser) line(line string) error {
 		return nil
 	}
 
+	err := p.directive(words)
+	if i := slices.IndexFunc(words, func(word string) bool { return word[0] == '#' }); err != nil && i > 0 {
+		return bad("the comment %.40q must be on a line of its own", strings.Join(words[i:], " "))
+	}
+	return err
+}
+
+func (p *trustParser) directive(words []string) error {
 	switch n := len(words) - 1; words[0] {
 	case "log":
 		if n == 1 || n == 2 {

@@ -29,6 +29,7 @@ func TestParseTrust(t *testing.T) {
 		"a former log without a key":      {log + "\n#dcann-former-log", "line 2: malformed line"},
 		"no quorum":                       {log, "expected a line such as: quorum none"},
 		"two quorums":                     {log + "\nquorum none\nquorum none", "line 3: malformed or repeated quorum line"},
+		"a comment after the quorum":      {log + "\nquorum none # why", `line 2: the comment "# why" must be on a line of its own`},
 		"no log":                          {"quorum none", "expected at least one line: log <key>"},
 		"a quorum of nobody": {
 			log + "\nquorum one\n" + one,

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -36,11 +34,5 @@ func Expand(base string, terms []string) []string {
 	return full
 }
 
-// CheckNewFile refuses a file that exists, or whose directory does not. path may be empty.
-func CheckNewFile(path string) error {
-	if _, err := os.Lstat(path); err == nil {
-		return fmt.Errorf("%s exists, and is never written over: name another file", path)
-	}
-	_, err := os.Stat(filepath.Dir(path))
-	return err
-}
+// SealAfterwards is the advice of Session.RefusePassphrase for a command that makes several keys.
+const SealAfterwards = "leave it out, and encrypt the new keys afterwards with dcann key seal"

@@ -52,6 +52,9 @@ type Session struct {
 
 	Outbox *wallet.Outbox // set once a writing command has opened it
 
+	targets map[string]Target // the output paths that the root has checked
+	outcome outcome
+
 	parts   sync.Once // ties keyring and network to this session
 	keyring Keyring
 	network Network

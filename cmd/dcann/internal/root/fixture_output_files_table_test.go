@@ -69,8 +69,8 @@ func keepsAnswer(f *writerFixture, _, now string) bool {
 
 // writers is the table of TestOutputFilesSurviveFailures: every command that writes a file.
 var writers = []writer{
-	{line: "vault get purchases/large --out $out", server: "gate", replaces: true, exact: true},
-	{line: "vault get purchases --out $dir", server: "gate", replaces: true, exact: true},
+	{line: "vault get purchases/large --replace --out $out", server: "gate", replaces: true, exact: true},
+	{line: "vault get purchases --replace --out $dir", server: "gate", replaces: true, exact: true},
 	{line: "vault export $out", server: "gate", replaces: true},
 	{line: "passport close --wallet $leaver --yes --out $out", setup: "vault export --wallet $leaver $out", server: "gate",
 		replaces: true},

@@ -137,7 +137,7 @@ var holderActions = actionTable{
 	},
 	"vault get": func(f *proxyFixture) action {
 		out := f.tempFile("old")
-		return f.anyCustomer().action("vault", "get", "purchases/2026.json", "--out", out).verifiedBy(func() bool {
+		return f.anyCustomer().action("vault", "get", "purchases/2026.json", "--replace", "--out", out).verifiedBy(func() bool {
 			return textOf(out) == "shoes"
 		})
 	},

@@ -33,7 +33,16 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		get := []string{"vault", "get", "purchases/in/", "--out", p.file("out")}
 		p.expectExit(program.ExitOK, "wrote 4 files; 0 unchanged", get...)
 		p.writeFile("out/deep/b.txt", "x")
-		p.expectExit(program.ExitOK, "wrote 1 file; 3 unchanged", get...)
+		p.expectExit(program.ExitRefused, "add --replace", get...)
+		p.expectExit(program.ExitOK, "wrote 1 file; 3 unchanged", append(get, "--replace")...)
+
+		// One file follows the same rule, and not even --replace destroys a key.
+		one := []string{"vault", "get", "purchases/in/a.txt", "--out"}
+		p.expectExit(program.ExitOK, "is unchanged", append(one, p.file("out/a.txt"))...)
+		p.expectExit(program.ExitUsage, "add --replace", append(one, p.file("out/deep/b.txt"))...)
+		p.expectStdout("A", append(one, "-")...)
+		p.mustRun("key", "new", "--out", p.file("key.pem"))
+		p.expectExit(program.ExitUsage, "has a key", append(one, p.file("key.pem"), "--replace")...)
 		files["a.txt"] = "A"
 		for name, want := range files {
 			if got, err := os.ReadFile(p.file("out/" + name)); err != nil || string(got) != want {

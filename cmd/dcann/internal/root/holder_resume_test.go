@@ -33,7 +33,7 @@ func TestDownloadsResume(t *testing.T) {
 		scan := randomText(1, 100_000)
 		p.upload("purchases/scan", scan)
 
-		get := []string{"vault", "get", "purchases/scan", "--out", p.file("out")}
+		get := []string{"vault", "get", "purchases/scan", "--replace", "--out", p.file("out")}
 		expectDownload := func(line interceptor) {
 			t.Helper()
 			v.intercept(line)
@@ -146,7 +146,7 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 			}}).serve)
 
 			out := p.writeFile("out", "old")
-			p.expectExit(tt.code, tt.message, "vault", "get", "purchases/scan", "--out", out)
+			p.expectExit(tt.code, tt.message, "vault", "get", "purchases/scan", "--replace", "--out", out)
 			if got := textOf(out); got != "old" {
 				t.Errorf("%s during the download: the output file has %.20q: expected it to be unchanged", tt.change[:2], got)
 			}

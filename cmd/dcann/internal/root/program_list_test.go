@@ -120,14 +120,24 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		empty := p.writeFile("empty.csv", "name;passport\r\n")
-		p.expectExit(program.ExitOK, "standard input is empty", "resolve", "-")
-		p.expectExit(program.ExitOK, "empty.csv is empty", "resolve", empty)
+		p.expectExit(program.ExitUsage, "standard input is empty", "resolve", "-")
+		p.expectExit(program.ExitUsage, "empty.csv is empty", "resolve", empty)
 		p.expectExit(program.ExitUsage, "empty.csv is empty", "watch", empty)
 		p.expectExit(program.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"))
 		p.expectExit(program.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
-		p.expectExit(program.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
+		p.expectExit(program.ExitUsage, "is also an input", "resolve", empty, "--out", empty)
 		p.expectExit(program.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
 		p.expectExit(program.ExitUsage, "expected text or json", "version", "-o", "csv")
+	})
+}
+
+func TestCSVEscapesOnlyControlCharactersOfTheList(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		list := p.writeFile("list.csv", "name,passport\n\"Ann\u00a0Lee\nParis\x1b[2J\","+unregisteredID+"\n")
+		if _, got, _ := p.run(t.Context(), "resolve", list, "-o", "csv"); !strings.Contains(got, "Ann\u00a0Lee\nParis\\x1b[2J") {
+			t.Errorf("got %q", got)
+		}
 	})
 }
 

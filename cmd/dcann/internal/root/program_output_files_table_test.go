@@ -1,6 +1,12 @@
 package root
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,53 +14,157 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// notWriters has the commands that take a path which looks like an output, and says why they have no row.
-var notWriters = map[string]string{
-	"only reads it": "backup list, backup show, cluster certificates, cluster secret, config check, " +
-		"evidence, link add, offer check, offer list, offer take, org signed-by, " +
-		"policy show, key show, request, shape check, submit, vault put, wallet import, " +
-		"fetch receipts, bench batch, bench gap, bench resolve, bench visible",
-	"replaces only its own metrics, in one step": "restore, gate restore, connector restore",
+// directWriters has the files, or directories, that may write without Session.Write, by reason.
+var directWriters = map[string]string{
+	"it is the rule": "program/target.go",
+	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go server/process/ready_file.go " +
+		"cli/lists/run.go cli/lists/spool.go cli/changes/store.go",
+	"it edits a file that it has parsed": "commands/keycmd/seal.go commands/operatorcmd/update_config.go",
+	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
+	"the program chooses the names": "apps/demo/ accreditation/desk/ server/registries.go apps/companycmd/fetch_once.go " +
+		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/verifycmd/watch_state.go commands/benchcmd/store.go " +
+		"commands/watchercmd/ready.go commands/operatorcmd/dir.go commands/zonecmd/zone.go",
+	"it opens the console": "program/passphrase.go",
 }
 
-var (
-	pathArgument = regexp.MustCompile(`\b(FILE|OUT|DIR|KEY|PROPOSAL)\b`)
-	flagInUse    = regexp.MustCompile(`--[a-z-]+ [A-Z]\S*`)
-	outputName   = regexp.MustCompile(`^(out|dir|file|ids|state|unsigned)$`)
-	outputUsage  = regexp.MustCompile("(?i)new `?(file|dir)|(file|directory)`? to (write|save)|(write|save) .* to .*(file|directory)")
-)
+var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
+	`(WriteFile|WriteVia|Replace|Create|OpenFile|Rename|RenameToNew|Remove|RemoveAll|Truncate|Save|Begin|Adopt)$|^bolt\.Open$`)
 
-// mayWrite reports whether a command takes a path as an argument, or has a flag that looks like an output.
-func mayWrite(c *cobra.Command) (found bool) {
-	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		found = found || outputName.MatchString(f.Name) || outputUsage.MatchString(f.Usage)
+// directWrites returns the functions in a source file that write, replace or delete a file.
+func directWrites(t *testing.T, source string) (found []string) {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for n := range ast.Preorder(file) {
+		if selector, ok := n.(*ast.SelectorExpr); ok {
+			pkg, _ := selector.X.(*ast.Ident)
+			name := pkg.String() + "." + selector.Sel.Name
+			if writingCall.MatchString(name) && name != "outfile.Replace" { // that is a constant
+				found = append(found, name)
+			}
+		}
+	}
+	return found
+}
+
+func TestNoCommandWritesAFileDirectly(t *testing.T) {
+	t.Parallel()
+	const planted = `package planted; func run(out string) { write := durable.Replace; os.WriteFile(out, nil, 0o600) }`
+	if found := directWrites(t, planted); len(found) != 2 {
+		t.Errorf("in a planted command, found only %q", found)
+	}
+
+	var allowed []string
+	for _, files := range directWriters {
+		allowed = append(allowed, strings.Fields(files)...)
+	}
+	err := fs.WalkDir(os.DirFS(".."), ".", func(name string, _ fs.DirEntry, err error) error {
+		exempt := slices.Contains(allowed, name) || slices.Contains(allowed, path.Dir(name)+"/")
+		if err != nil || exempt || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		if found := directWrites(t, textOf("../"+name)); found != nil {
+			t.Errorf("%s uses %q: declare a program.Target, and call Session.Write", name, found)
+		}
+		return nil
 	})
-	withGrantFile := strings.Contains(c.Use, "--key FILE") && slices.Contains(strings.Fields(c.Use), "GRANT")
-	return found || withGrantFile || pathArgument.MatchString(flagInUse.ReplaceAllString(c.Use, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
-// Each command that seems to write a file must be in writers or notWriters, so that a new one cannot escape the tests.
+// targetsOf returns the kinds of the output paths of a command, by flag. The last argument has the key "".
+func targetsOf(c *cobra.Command) map[string]program.Target {
+	targets := map[string]program.Target{}
+	if kind := c.Annotations[cli.TargetArgument]; kind != "" {
+		targets[""] = program.Target(kind)
+	}
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if kind := program.TargetOf(f); kind != "" {
+			targets[f.Name] = kind
+		}
+	})
+	return targets
+}
+
+// Each command with an output path must be in writers, so that a new one cannot escape the tests.
 func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()
-	var known []string
-	for _, list := range notWriters {
-		known = append(known, strings.Split(list, ", ")...)
-	}
-
+	var known []*cobra.Command
 	for _, w := range writers {
 		c, _, _ := commands[0].Find(strings.Fields(w.line))
-		known = append(known, strings.TrimPrefix(c.CommandPath(), "dcann "))
-		if !mayWrite(c) {
-			t.Errorf("mayWrite overlooks %s", c.CommandPath())
-		}
+		known = append(known, c)
 	}
 
 	for _, c := range commands[1:] {
-		if mayWrite(c) && !slices.Contains(known, strings.TrimPrefix(c.CommandPath(), "dcann ")) {
-			t.Errorf("%s may write a file that exists: add it to writers, or to notWriters", c.CommandPath())
+		for flag, kind := range targetsOf(c) {
+			sharedCode := kind == program.ReadyFile || kind == program.MetricsFile || flag == "rehearse"
+			if !sharedCode && !slices.Contains(known, c) {
+				t.Errorf("%s has an output path: add it to writers", c.CommandPath())
+			}
 		}
 	}
+}
+
+func TestNoOutputPathReplacesAKeyOrASheet(t *testing.T) {
+	t.Parallel()
+	p := newPerson(t, "http://127.0.0.1:1")
+	p.mustRun("key", "new", "--out", p.file("key.pem"))
+	secrets := []string{p.file("key.pem"), p.writeFile("sheet.txt", "dcann-recovery-1\n# The recovery sheet\n")}
+
+	checked := 0
+	for _, c := range documentedCommands()[1:] {
+		for flag, kind := range targetsOf(c) {
+			if kind == program.Download || kind == program.Resumed { // their commands' tests have the files to compare
+				continue
+			}
+			line := strings.Fields(c.CommandPath())[1:]
+			for c.Args != nil && flag != "" && c.Args(c, line[strings.Count(c.CommandPath(), " "):]) != nil && len(line) < 6 {
+				line = append(line, "argument")
+			}
+			if flag != "" {
+				line = append(line, "--"+flag)
+			}
+
+			for _, secret := range secrets {
+				p.expectExit(program.ExitUsage, "is never written over", append(line, secret)...)
+			}
+			if kind.Check("-") != nil {
+				p.expectExit(program.ExitUsage, "cannot go to standard output", append(line, "-")...)
+			}
+			checked++
+		}
+	}
+	if checked < 40 {
+		t.Errorf("only %d output paths are declared", checked)
+	}
+}
+
+func TestTypedPassphraseFileIsNeverIgnored(t *testing.T) {
+	t.Parallel()
+	p := newPerson(t, "http://127.0.0.1:1")
+	flag := "--passphrase-file=" + p.writeFile("passphrase", "correct horse\n")
+	out := p.file("out")
+	for _, line := range []string{
+		"key new --out", "zone key --out", "wallet init --sheet", "backup --admin unix:none --to", "gate backup --admin unix:none --to",
+		"connector backup --admin unix:none --to", "wallet export --no-passphrase", "connector init --dir",
+		"cluster init --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 --dir",
+	} {
+		p.expectExit(program.ExitUsage, "--passphrase-file", append(strings.Fields(line), out, flag)...)
+		if _, err := os.Lstat(out); err == nil {
+			t.Fatalf("dcann %s wrote its secrets", line)
+		}
+	}
+
+	p.mustRun("key", "new", "--out", out)
+	p.expectExit(program.ExitOK, "has encrypted nothing", "key", "show", out, flag)
 }

@@ -56,6 +56,9 @@ func execute(ctx context.Context, s *program.Session) error {
 		err = program.LookupError(err)
 	}
 	signing.CloseOutbox(s, err == nil)
+	if err == nil {
+		return s.Conclude()
+	}
 	return err
 }
 

@@ -50,7 +50,8 @@ func TestVerifyGrantOffline(t *testing.T) {
 		verify(good, bundle).expect(program.ExitOK, "has signed it")
 		verify("-o", "json", bundle, p.writeFile("fetched.json", `{"grant": "`+good+`"}`)).expect(program.ExitOK, `"nonce": "n"`)
 
-		verify(bundle, sign("other.pem", began)).expect(program.ExitRefused, "signature", "!proved")
+		verify(bundle, sign("other.pem", began)).expect(program.ExitRefused, "signature", "!has signed it")
+		verify(p.writeFile("forged.grant", sign("other.pem", began)), bundle, file).expect(program.ExitRefused, "forged.grant: ", "has signed it")
 		verify(bundle, sign("grant.pem", began.Add(-25*time.Hour))).expect(program.ExitRefused, "expired")
 		verify(bundle, sign("grant.pem", began.Add(time.Hour))).expect(program.ExitRefused, "not yet valid")
 		verify(bundle, p.writeFile("cut.grant", good[:strings.LastIndex(good, ".")+9])).expect(program.ExitRefused, "no valid grant")

@@ -47,6 +47,7 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	program.AllowNever(f, "0s", "shutdown-delay")
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long to wait for in-flight requests at shutdown")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
+	program.ReadyFile.Declare(f, "ready-file")
 	process.Annotate(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
 
 	c.Public = !k.Quiet

@@ -88,6 +88,7 @@ Existing grants, and your promises in them, stay in force.`,
 	}
 
 	addFileFlag(c, &opts.file)
+	program.Edited.Declare(c.Flags(), "file")
 	c.RunE = func(_ *cobra.Command, ids []string) error {
 		opts.ids = ids
 		return runOfferWithdraw(opts)

@@ -37,6 +37,7 @@ unchanged, and the exit code is 1.`,
 	}
 
 	addFileFlag(c, &opts.file)
+	program.Edited.Declare(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, ids []string) error {

@@ -51,6 +51,7 @@ missing. Customers who have not granted the shape do not affect the exit code.`,
 	f.StringVar(&opts.secretFile, "secret-file", "", "`file` with the application's secret; - for standard input")
 	f.StringVar(&opts.config.Months.From, "from", "", "the first `month` to read, such as 2026-01")
 	f.StringVar(&opts.config.Months.To, "to", "", "the last `month` to read")
+	cli.WritesLastArgument(c, program.Resumed)
 	cli.Required(c, "secret-file")
 	return c
 }
@@ -63,9 +64,6 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	}
 	if err := c.Months.Check(); err != nil {
 		return program.Usagef("--from and --to: %v", err)
-	}
-	if c.File == "-" {
-		return program.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
 	if !c.CSV {

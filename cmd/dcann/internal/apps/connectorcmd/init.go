@@ -74,6 +74,7 @@ If the company is already registered, pass --company and --sign-key instead of -
 	f := c.Flags()
 	o := &initOptions{session: a, flags: f}
 	f.StringVar(&o.dir, "dir", "", "directory for the settings, the keys and the data")
+	program.Edited.Declare(f, "dir")
 	f.StringVar(&o.name, "name", "", "the company's legal name")
 	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+rotationFile+")")
 	o.first.add(f)
@@ -86,9 +87,13 @@ If the company is already registered, pass --company and --sign-key instead of -
 func (o *initOptions) path(name string) string { return filepath.Join(o.dir, name) }
 
 func (o *initOptions) run(ctx context.Context) error {
-	o.rotation = cmp.Or(o.rotation, o.path(rotationFile))
 	text, err := os.ReadFile(o.path(settingsFile))
 	isNew := errors.Is(err, fs.ErrNotExist)
+	if err := o.session.RefusePassphrase(cli.SealAfterwards); err != nil && isNew && o.rotation == "" {
+		return err
+	}
+
+	o.rotation = cmp.Or(o.rotation, o.path(rotationFile))
 	if isNew {
 		text, err = o.draft(ctx)
 	} else if slices.ContainsFunc(o.first.names, o.flags.Changed) {

@@ -44,6 +44,7 @@ dcann passport erase.`,
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
+	program.Edited.Declare(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.abandon, "abandon", false, "close even if files are damaged or vaults are unreachable; you lose that data")
 	cli.Required(c, "out")
 	return c
@@ -56,6 +57,9 @@ func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *hold
 	}{ID: dev.Owner.Passport}
 	p, err := dev.Open(ctx)
 	if err != nil {
+		return err
+	}
+	if err := opts.session.RefusePassphrase(encryptAfterwards); err != nil {
 		return err
 	}
 

@@ -44,17 +44,22 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
 		Args:        cli.Exactly("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
-			if opts.file = args[0]; opts.file == "-" || opts.file == "" {
-				return program.Usagef("the exported copy must be written to a file, so that it can be read back and verified")
-			}
+			opts.file = args[0]
 			return withPassport(c.Context(), opts, runVaultExport)
 		},
 	}
 	opts.AddFlags(s, c)
+	cli.WritesLastArgument(c, program.Edited)
 	return c
 }
 
+const encryptAfterwards = "leave it out, and encrypt the ZIP file afterwards, for example with age"
+
 func runVaultExport(ctx context.Context, opts *vaultExportOptions, p *holder.Passport) error {
+	if err := opts.session.RefusePassphrase(encryptAfterwards); err != nil {
+		return err
+	}
+
 	showProgress(opts.session, p.Exports)
 	made, err := p.Exports.Export(ctx, opts.file)
 	if made == nil {

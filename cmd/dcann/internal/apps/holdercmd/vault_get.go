@@ -1,11 +1,15 @@
 package holdercmd
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"path"
 	"path/filepath"
@@ -26,8 +30,9 @@ import (
 
 type vaultGetOptions struct {
 	Access
-	out  string
-	path string
+	out     string
+	path    string
+	replace bool
 }
 
 func newVaultGetCommand(s *program.Session) *cobra.Command {
@@ -39,7 +44,7 @@ func newVaultGetCommand(s *program.Session) *cobra.Command {
 because a company may have written the file. --out writes the file atomically.
 
 For a strand, or a folder with a trailing slash, --out is the target directory. Identical local
-files are skipped, and differing files with the same name are overwritten. Nothing is deleted, and
+files are skipped, and those that differ are overwritten only with --replace. Nothing is deleted, and
 links out of the directory are not followed. A file never overwrites one with a different name, such
 as A.pdf and a.pdf on a case-insensitive disk. If a file cannot be downloaded or written, the
 command reports it, continues, and exits with 1.
@@ -59,12 +64,17 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write to")
+	program.Download.Declare(c.Flags(), "out")
+	c.Flags().BoolVar(&opts.replace, "replace", false, "overwrite local files that differ, except keys and recovery sheets")
 	return c
 }
 
 func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport) error {
 	strand, name := inVault(opts.path)
 	folder := name == "" || strings.HasSuffix(name, "/")
+	if opts.out == program.Stdout {
+		opts.out = ""
+	}
 	if folder && opts.out == "" {
 		return program.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
 			strand)
@@ -76,7 +86,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	}
 	if folder {
 		p.Vaults.WarnOfLosses(ctx, s)
-		d := &downloads{batch: batch{session: opts.session}, vault: s, place: place}
+		d := &downloads{batch: batch{session: opts.session}, vault: s, place: place, replace: opts.replace}
 		return d.getFolder(ctx, strand, name, opts.out)
 	}
 
@@ -99,13 +109,38 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return err
 	}
 
+	view := fileView{Strand: strand, Name: name, File: target}
+	if refusal := opts.session.MayOverwrite(target, opts.replace); refusal != nil && existing == outfile.Replace {
+		if view.Skipped, err = hasContent(target, file); !view.Skipped {
+			return cmp.Or(err, program.Usage(refusal))
+		}
+		return opts.session.Did(view, "%s is unchanged", target)
+	}
+
 	progress := opts.session.Progress(name)
 	err = outfile.Save(target, progress.Reader(file.Body, file.ContentLength), existing)
 	progress.End()
 	if err != nil {
 		return cannotWrite(target, err)
 	}
-	return opts.session.Did(fileView{Strand: strand, Name: name, File: target}, "wrote %s", target)
+	return opts.session.Did(view, "wrote %s", target)
+}
+
+// hasContent reports whether a local file is the same as a download, which it uses up. Its error is that of the download.
+func hasContent(path string, download *http.Response) (bool, error) {
+	local, err := hostfs.Open(path)
+	if err != nil {
+		return false, nil
+	}
+	defer local.Close()
+
+	here, there := sha256.New(), sha256.New()
+	size, err := io.Copy(here, local)
+	if err != nil || download.ContentLength >= 0 && download.ContentLength != size {
+		return false, nil
+	}
+	_, err = io.Copy(there, download.Body)
+	return err == nil && bytes.Equal(here.Sum(nil), there.Sum(nil)), err
 }
 
 // targetOf returns the path for a single download, and whether a file there may be replaced. out is a file or a directory.
@@ -131,6 +166,7 @@ type downloads struct {
 	place string
 	out   outfile.Folder // others choose the names, so no link may lead out of it
 
+	replace  bool
 	existing map[string]outfile.Existing // by transfer.below
 }
 
@@ -209,6 +245,13 @@ func (d *downloads) plan() {
 	})
 }
 
+func (d *downloads) mayOverwrite(t *transfer) error {
+	if d.existing[t.below] != outfile.Replace { // Save replaces nothing
+		return nil
+	}
+	return d.session.MayOverwrite(t.File, d.replace)
+}
+
 func (d *downloads) get(ctx context.Context, t *transfer) error {
 	name := filepath.FromSlash(t.below)
 	old, absent := d.out.Lstat(name)
@@ -235,6 +278,13 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 		return err
 	}
 	defer file.Body.Close()
+	if refusal := d.mayOverwrite(t); refusal != nil {
+		if t.Skipped, err = hasContent(t.File, file); t.Skipped || err != nil {
+			return err
+		}
+		return fileError{refusal}
+	}
+
 	err = d.out.Save(name, io.TeeReader(file.Body, &d.batch), d.existing[t.below])
 	if _, ok := errors.AsType[outfile.NameError](err); ok {
 		return fileError{cannotWrite(t.File, err)}

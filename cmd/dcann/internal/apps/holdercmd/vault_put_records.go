@@ -43,7 +43,7 @@ func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *sour
 		return nil
 	}
 	return fileError{program.Usagef("the upload lacks %s of the stored file. To keep both, run "+
-		"dcann vault get %s/%[3]s/ --out FOLDER/%[3]s, repeat the import with --out FOLDER, and upload that. "+
+		"dcann vault get %s/%[3]s/ --out FOLDER/%[3]s --replace, repeat the import with --out FOLDER, and upload that. "+
 		"To delete the stored records, add --replace", render.Counted(len(lacking), "record", "records"), u.strand, name.Shape)}
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -50,15 +49,16 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 		},
 	}
 	c.Flags().StringVar(&opts.file, "sheet", "", "write the sheet to this new `file`, and print only the identifier")
+	program.NewOrStdout.Declare(c.Flags(), "sheet")
 	s.Zone.Add(c.Flags())
 	return c
 }
 
 func runWalletInit(ctx context.Context, opts *walletInitOptions) error {
+	if err := opts.session.RefusePassphrase(cli.SealAfterwards); err != nil {
+		return err
+	}
 	return opts.withDevice(ctx, func(dev *holder.Device) error {
-		if err := cli.CheckNewFile(opts.file); err != nil && !dev.Owner.Ready() {
-			return program.Usagef("--sheet: %w", err)
-		}
 		return dev.Init(ctx, func(s sheet.Sheet) error { return showSheet(opts.session, s, opts.file) })
 	})
 }
@@ -67,6 +67,9 @@ func showSheet(session *program.Session, s sheet.Sheet, file string) error {
 	text, err := s.Text("dcann wallet recover")
 	if err != nil {
 		return err
+	}
+	if file == program.Stdout {
+		file = ""
 	}
 	v := struct {
 		ID    registry.ID `json:"id"`
@@ -80,7 +83,7 @@ func showSheet(session *program.Session, s sheet.Sheet, file string) error {
 		return session.Show(v, func(w io.Writer) { fmt.Fprint(w, text) })
 	}
 
-	if err := durable.Create(file, []byte(text), 0o600); err != nil {
+	if err := session.Write(file, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("the passport exists, but its recovery sheet was not written: %w: "+
 			"type the command again with another --sheet", err)
 	}

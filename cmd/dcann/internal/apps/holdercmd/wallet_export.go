@@ -2,7 +2,6 @@ package holdercmd
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +14,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/keyfile"
-	"github.com/dcann/dcann/internal/outfile"
 )
 
 // exported is the result of dcann wallet export and import.
@@ -41,7 +39,7 @@ func newWalletExportCommand(s *program.Session) *cobra.Command {
 another machine. It does not include your recovery sheet, or keys outside the wallet directory.
 
 The passphrase comes from --passphrase-file or DCANN_PASSPHRASE, or you are prompted twice. The file
-is an age-encrypted tar.gz, so other tools can open it.`,
+is an age-encrypted tar.gz, so other tools can open it. Use - for standard output.`,
 		Example:     `  dcann wallet export wallet.age`,
 		Args:        cli.Exactly("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
@@ -51,6 +49,7 @@ is an age-encrypted tar.gz, so other tools can open it.`,
 		},
 	}
 	c.Flags().BoolVar(&opts.plain, "no-passphrase", false, "do not encrypt the file; anyone who can read it gets your keys")
+	cli.WritesLastArgument(c, program.NewOrStdout)
 	return c
 }
 
@@ -58,8 +57,11 @@ func runWalletExport(opts *walletExportOptions) error {
 	if opts.session.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	if err := cli.CheckNewFile(opts.file); err != nil {
-		return program.Usage(err)
+	if opts.file == program.Stdout && opts.session.PrintsToTerminal() {
+		return program.Usagef("an export is not for a terminal: name a file, or send standard output to a file or a pipe")
+	}
+	if err := opts.session.RefusePassphrase("leave out --no-passphrase"); err != nil && opts.plain {
+		return err
 	}
 
 	content, files, err := archive.Export(opts.session.Wallet)
@@ -67,7 +69,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		content, err = seal(opts.session, content)
 	}
 	if err == nil {
-		err = outfile.Save(opts.file, bytes.NewReader(content), outfile.Refuse)
+		err = opts.session.Write(opts.file, content, 0o600)
 	}
 	if err != nil {
 		return program.ConfigError(err)
@@ -76,6 +78,10 @@ func runWalletExport(opts *walletExportOptions) error {
 	care := "Nobody can open it without the passphrase, not even you"
 	if opts.plain {
 		care = "It is not sealed: whoever reads it has your keys"
+	}
+	if opts.file == program.Stdout { // with -o json too, nothing may follow the export there
+		opts.session.Say("exported %s of %s. %s", render.Counted(files, "file", "files"), opts.session.Wallet, care)
+		return nil
 	}
 	v := exported{opts.file, string(opts.session.Wallet), files, !opts.plain}
 	return opts.session.Did(v, "%s has %s of %s. %s", v.File, render.Counted(files, "file", "files"), v.Wallet, care)

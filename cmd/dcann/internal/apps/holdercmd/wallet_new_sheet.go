@@ -11,7 +11,6 @@ import (
 	"github.com/dcann/dcann/apps/holder/sheet"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -24,7 +23,7 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 		return program.Usagef("--abandon needs --new-sheet FILE, the file for the sheet that replaces the abandoned one")
 	case !replaces:
 		return nil
-	case opts.newSheet == "" || opts.newSheet == "-":
+	case opts.newSheet == "":
 		return program.Usagef("--new-sheet needs the name of a file, so that the sheet is saved before it replaces the old one")
 	case opts.keyFile != "":
 		return program.Usagef("--new-sheet does not go with --key: to replace a key file, use dcann passport rotate")
@@ -48,12 +47,12 @@ func openNewSheet(s *program.Session, file string) (*holder.NewSheet, error) {
 		if err != nil {
 			return err
 		}
-		return durable.Create(file, []byte(text), 0o600)
+		return s.Write(file, []byte(text), 0o600)
 	}
 
 	text, err := program.ReadAtMost(file, sheet.MaxBytes)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := cli.CheckNewFile(file); err != nil {
+		if err := program.NewFile.Check(file); err != nil {
 			return nil, program.Usagef("--new-sheet: %w", err)
 		}
 		return next, nil

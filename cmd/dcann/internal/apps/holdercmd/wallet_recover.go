@@ -82,6 +82,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the existing keys, so that your other devices keep working")
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
+	program.Resumed.Declare(f, "new-sheet")
 	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
 	f.BoolVar(&opts.abandon, "abandon", false, "with --new-sheet: give up a newer sheet that a restore of the registry has lost")
 	opts.AddFlags(s, c)
@@ -109,7 +110,13 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 			"check dcann strand list, dcann grant list and dcann vault ls --deleted"
 	}
 
-	err = opts.withDevice(ctx, func(dev *holder.Device) error { return run(ctx, opts, dev) })
+	err = opts.withDevice(ctx, func(dev *holder.Device) error {
+		opensNoKey := opts.keyFile == "" && dev.Owner.Passport == ""
+		if err := opts.session.RefusePassphrase(cli.SealAfterwards); err != nil && opensNoKey {
+			return err
+		}
+		return run(ctx, opts, dev)
+	})
 	warnIfUnconfirmed(opts, opts.claim.NewSheet, err)
 	return err
 }

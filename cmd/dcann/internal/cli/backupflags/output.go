@@ -62,6 +62,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
+	program.NewOrStdout.Declare(f, "to")
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
 	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
@@ -73,6 +74,10 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 // Configure completes the flags with the server's settings, and checks them.
 func (o *Output) Configure(s *program.Session, settings process.BackupSettings) error {
+	if err := s.RefusePassphrase("give --recipient, or set backup-recipients"); err != nil {
+		return err
+	}
+
 	o.Env = Env(s, settings)
 	o.Stdout = s.Stdout
 	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(settings) }

@@ -56,12 +56,14 @@ func (r *Restore) AddTo(c *cobra.Command) {
 	f.String("until", "", "restore only data up to this `time`, such as 2026-07-01T14:30:00Z")
 	f.BoolVar(&r.PlanOnly, "plan", false, "only print the names of the files that would be restored")
 	f.StringVar(&r.Rehearsal.Dir, "rehearse", "", "run a test restore in this scratch `directory`, which must be new or empty")
+	program.Edited.Declare(f, "rehearse")
 	f.BoolVar(&r.Rehearsal.Unattended, "unattended", false,
 		"with --rehearse: delete the copy, and fail if the recovery point is too old")
 	f.DurationVar(&r.Rehearsal.MaxAge, "max-age", 0,
 		"with --unattended: maximum age of the recovery point (default 1h; 30h for a gate's or a connector's full backup)")
 	f.StringVar(&r.Rehearsal.MetricsFile, "metrics-file", "",
 		"with --unattended: write the result to this `file`, for Prometheus's node exporter")
+	program.MetricsFile.Declare(f, "metrics-file")
 }
 
 // Begin connects the options to a session, and refuses flags that do not go together.

@@ -22,7 +22,7 @@ type Answer struct {
 	Path      string          `json:"path,omitzero"`      // of the strand, if it is known
 	Unchanged bool            `json:"unchanged,omitzero"` // the statement was in force already
 
-	Shown *wire.Record // nil if there is no record
+	Shown *wire.Record `json:"-"` // nil if there is no record
 }
 
 // RefusedLine returns the answer for an identifier that has failed with err.

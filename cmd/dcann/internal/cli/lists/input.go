@@ -37,6 +37,7 @@ func (l *Flags) AddColumn(f *pflag.FlagSet) {
 func (l *Flags) Add(f *pflag.FlagSet) {
 	l.AddColumn(f)
 	f.StringVar(&l.Out, "out", "", "output `file` for a list's results; rerun within 6 hours to resume an interrupted run")
+	program.Results.Declare(f, "out")
 }
 
 // IsList reports whether an argument names a list, and not an identifier. A file that is not there counts if its
@@ -95,19 +96,8 @@ type Reader struct {
 func Open(s *program.Session, args []string, flags Flags) (*Reader, error) {
 	l := &Reader{session: s, column: flags.column, Args: args, ended: true}
 	for _, arg := range args {
-		var info fs.FileInfo
-		var err error
-		if f, ok := s.Stdin.(fs.File); ok && arg == "-" {
-			info, _ = f.Stat() // reading it says what is wrong
-		} else if arg != "-" && IsList(arg) {
-			info, err = os.Stat(arg)
-		}
-
-		if err != nil {
+		if _, err := os.Stat(arg); err != nil && arg != "-" && IsList(arg) {
 			return nil, program.Usagef("%s: %w", arg, errors.Unwrap(err))
-		}
-		if out, err := os.Stat(flags.Out); err == nil && os.SameFile(info, out) {
-			return nil, program.Usagef("--out %s is the list itself: choose another file", flags.Out)
 		}
 	}
 

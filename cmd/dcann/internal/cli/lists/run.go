@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -55,6 +56,9 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 	r := &listing{session: s, Job: job, list: l, out: bufio.NewWriter(s.Stdout), failed: map[string]int{},
 		progress: s.Progress("answered")}
 	defer r.skipped.close()
+	if out == program.Stdout {
+		out = ""
+	}
 	if err := r.begin(out); err != nil {
 		return program.Usage(err)
 	}
@@ -63,6 +67,9 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 	r.progress.End()
 	if r.Lookup {
 		err = program.LookupError(err)
+	}
+	if err == nil && r.answered == 0 { // usually the export that makes the list has failed, so an earlier result stays
+		err = program.Usagef("%s is empty: it has no identifiers", l.Name)
 	}
 
 	if r.file != nil {
@@ -83,9 +90,7 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 		s.Say("%s is not UTF-8 (line %d), and was read as Windows-1252: if letters are wrong, save it as CSV UTF-8",
 			l.Name, l.Table.Guessed())
 	}
-	if r.answered == 0 {
-		s.Say("WARNING: %s is empty: it has no identifiers", l.Name)
-	} else if r.file != nil {
+	if r.file != nil {
 		s.Say("%s has %s", out, render.Counted(r.answered, "answer", "answers"))
 	}
 	return r.failure()
@@ -119,6 +124,7 @@ func (r *listing) begin(out string) error {
 	}
 	added := slices.Concat([]string{"dcann_status"}, r.Columns, []string{"dcann_detail"}, r.LastColumns)
 	r.csv = table.NewWriter(r.out, separator, header, added)
+	r.csv.Escape = withoutControls
 	if r.answered > 0 {
 		return nil
 	}
@@ -129,6 +135,11 @@ func (r *listing) begin(out string) error {
 	}
 	return r.csv.WriteHeader()
 }
+
+// controls matches the characters that a terminal obeys. Tabs and line ends are a cell's own text.
+var controls = regexp.MustCompile(`[^\P{Cc}\t\r\n]`)
+
+func withoutControls(cell string) string { return controls.ReplaceAllStringFunc(cell, program.Visible) }
 
 // openFile opens the file of --out. It resumes an interrupted run, or says why it does not.
 func (r *listing) openFile(out, task string) (err error) {

@@ -122,6 +122,8 @@ func (sub Submission) say(s *program.Session, format string, args []any) {
 		case errors.Is(err, errtag.ChangedElsewhere), errors.Is(err, errtag.OrganisationChanged):
 			s.Say("WARNING: the registry accepted your change. Separately, %v", err)
 			return
+		case errors.Is(err, registry.Unverifiable):
+			s.NoteUnproved(err)
 		}
 	}
 	s.Say(format, args...)

@@ -41,6 +41,7 @@ never overwrites an existing file.`,
 	f := c.Flags()
 	f.StringVar(&opts.alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
 	f.StringVar(&opts.out, "out", "", "file to write the private key to")
+	program.NewFile.Declare(f, "out")
 	f.StringVar(&opts.name, "name", "", "store the key under this name in your wallet directory, instead of --out")
 	f.BoolVar(&opts.seal, "seal", false, "encrypt the key with a passphrase, like dcann key seal")
 	cli.Choices(c, "alg", string(jws.Ed25519), string(jws.ES256))
@@ -56,6 +57,9 @@ func runNew(opts *newOptions) error {
 	if (opts.out == "") == (opts.name == "") {
 		return program.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
 			"--name saves the key in your wallet directory")
+	}
+	if err := s.RefusePassphrase("add --seal"); err != nil && !opts.seal {
+		return err
 	}
 
 	key, err := jws.GenerateKey(jws.Algorithm(opts.alg))

@@ -84,6 +84,7 @@ zone. The command works offline.`,
 
 	f := c.Flags()
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty")
+	program.Edited.Declare(f, "dir")
 	f.StringVar(&i.code, "country", "", "two-letter lower-case code")
 	f.StringVar(&i.domain, "domain", "", "parent domain of the servers' names; permanent")
 	f.StringVar(&i.operator, "operator", "", "name of the registry's operator")
@@ -141,6 +142,9 @@ func (i *countryInit) run(s *program.Session) error {
 		return err
 	}
 
+	if err := s.RefusePassphrase(cli.SealAfterwards); err != nil {
+		return err
+	}
 	if err := d.write(plan, s.Now()); err != nil {
 		return err
 	}

@@ -412,3 +412,15 @@ func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	}
 	return owner.Copy(path, old)
 }
+
+// writeNew writes a new file. It refuses to replace an existing one.
+func writeNew(path string, content []byte, mode fs.FileMode) error {
+	err := vfsutil.Create(path, content, mode)
+	if errors.Is(err, fs.ErrExist) {
+		return program.Usagef("%s exists: choose a new file name", path)
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return program.Usage(err)
+	}
+	return err
+}

@@ -111,7 +111,7 @@ var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 // readWitnesses returns a trust file with the line of the registry's own log. Nobody can know that line before a new
 // registry's key is made.
 func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
-	text, err := program.ReadText(path, proof.MaxTrust)
+	text, err := program.ReadTrust(path)
 	if err != nil {
 		return nil, err
 	}

@@ -112,6 +112,7 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 
 func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty, except when adding a node")
+	program.Edited.Declare(f, "dir")
 	f.StringVar(&i.country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xa")
 	f.StringArrayVar(&i.nodes, "node", nil, "a founding member, NAME=ADDRESS,HTTP; can be repeated")
 	f.StringArrayVar(&i.replicas, "replica", nil, "a read replica, NAME=ADDRESS,HTTP; can be repeated")
@@ -179,6 +180,9 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plan
 		if err := i.addProductionDefaults(&d); err != nil {
 			return err
 		}
+	}
+	if err := a.RefusePassphrase(cli.SealAfterwards); err != nil {
+		return err
 	}
 	if err := d.write(plan, a.Now()); err != nil {
 		return err

@@ -1,8 +1,6 @@
 package operatorcmd
 
 import (
-	"errors"
-	"io/fs"
 	"slices"
 	"time"
 
@@ -11,7 +9,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -122,7 +119,7 @@ func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out s
 	if err != nil {
 		return program.Usage(err)
 	}
-	if err := writeNew(out, []byte(signed.Compact()+"\n"), 0o644); err != nil {
+	if err := a.Write(out, []byte(signed.Compact()+"\n"), 0o644); err != nil {
 		return err
 	}
 	a.Say("wrote policy %d of country %s to %s, signed by %s", p.Version, p.Country, out, key.Public())
@@ -148,6 +145,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 	f.StringVar(&country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xz")
 	f.StringVar(&keyFile, "key", "", "accreditation key file to sign with")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
+	program.NewOrStdout.Declare(f, "out")
 	parts.add(f)
 
 	c.RunE = func(*cobra.Command, []string) error {
@@ -195,6 +193,7 @@ revoke, raise an epoch or sign a policy.`,
 	successor := f.Bool("successor", false,
 		"take over a registry that the root zone has assigned to you: --key replaces the current accreditation keys")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
+	program.NewOrStdout.Declare(f, "out")
 	parts.add(f)
 	f.Lookup("accreditation").Usage = "the complete new list of accreditation keys: key files or Multikeys"
 
@@ -233,16 +232,4 @@ revoke, raise an epoch or sign a policy.`,
 	}
 	cli.Required(c, "key", "out")
 	return c
-}
-
-// writeNew writes a new file. It refuses to replace an existing one.
-func writeNew(path string, content []byte, mode fs.FileMode) error {
-	err := vfsutil.Create(path, content, mode)
-	if errors.Is(err, fs.ErrExist) {
-		return program.Usagef("%s exists: choose a new file name", path)
-	}
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return program.Usage(err)
-	}
-	return err
 }

@@ -111,6 +111,7 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
 	opts.examiner.add(f)
 	opts.list.AddColumn(f)
 	f.StringVar(&opts.unsigned, "unsigned", "", "write to this new `file` for dcann sign, without signing or sending")
+	program.NewFile.Declare(f, "unsigned")
 	return c
 }
 
@@ -127,9 +128,6 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 		return program.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
 	case (o.epoch != 0 || o.sameOwner) && !one:
 		return program.Usagef("--epoch and --same-owner are for one organisation, not for a list")
-	}
-	if err := cli.CheckNewFile(o.unsigned); err != nil {
-		return program.Usagef("--unsigned: %w", err)
 	}
 
 	key, err := o.read()

@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -162,7 +161,7 @@ func (o *accreditOptions) finish(ctx context.Context, key program.Signer,
 	}
 
 	if o.unsigned != "" {
-		if err := durable.Create(o.unsigned, f.Bytes(), 0o600); err != nil {
+		if err := s.Write(o.unsigned, f.Bytes(), 0o600); err != nil {
 			return nil, err
 		}
 		s.Say("nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.json %s", o.unsigned)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -55,7 +54,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		return err
 	}
 	if opts.out != "" {
-		if err := durable.Create(opts.out, f.Bytes(), 0o600); err != nil {
+		if err := s.Write(opts.out, f.Bytes(), 0o600); err != nil {
 			return err
 		}
 	}

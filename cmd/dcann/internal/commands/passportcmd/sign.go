@@ -14,7 +14,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/walletdir"
@@ -87,6 +86,7 @@ The operator's approval then gets the same time.`,
 	f := c.Flags()
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, an accreditation key")
 	f.StringVar(&opts.out, "out", "", "new `file` for the signed output (default: standard output)")
+	program.NewOrStdout.Declare(f, "out")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
 	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
 	cli.Required(c, "key")
@@ -98,8 +98,8 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err := opts.parseTime(s.Now()); err != nil {
 		return err
 	}
-	if err := cli.CheckNewFile(opts.out); err != nil {
-		return program.Usagef("--out: %w", err)
+	if opts.out == program.Stdout {
+		opts.out = ""
 	}
 
 	text, err := program.ReadText(opts.file, walletdir.MaxUnsigned)
@@ -157,7 +157,7 @@ func writeSigned(s *program.Session, op *registry.Operation, u walletdir.Unsigne
 	}{op.ID, op.Name, string(op.Bytes()), from, until}
 
 	if out != "" {
-		if err := durable.Create(out, append(op.Bytes(), '\n'), 0o600); err != nil {
+		if err := s.Write(out, append(op.Bytes(), '\n'), 0o600); err != nil {
 			return err
 		}
 	}

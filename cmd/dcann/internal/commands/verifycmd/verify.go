@@ -2,6 +2,7 @@ package verifycmd
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -49,7 +50,7 @@ Bundles older than 5 minutes are rejected, because the record may have changed. 
 verify an old bundle as of its own time. If one of its signing keys has since been retired, you need
 the trust file from the day that you saved it.
 
-The exit code is 0 if all bundles and grants are valid, and 1 otherwise.`,
+Each file is reported. The exit code is 0 if all bundles and grants are valid, and 1 otherwise.`,
 		Example: `  dcann verify --trust trust.txt bundle.json
   dcann verify --trust trust.txt vault.json alice.json
   dcann verify --trust trust.txt alice.json alice.grant
@@ -75,44 +76,92 @@ func runVerify(opts *verifyOptions) error {
 		return program.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
 	}
 
-	var earlier []verified
-	var all []render.ProvedView
-	var grants []*grant.Grant
+	v := &verifying{session: s, atSeal: opts.at == "seal"}
 	for _, file := range opts.files {
-		text, err := readArgument(s, file)
-		if err != nil {
+		if err := v.addFile(file); err != nil {
 			return err
 		}
-		b, g, err := parseBundleOrGrant(text)
-		if err != nil {
-			return fmt.Errorf("%.200s: %w", file, err)
-		}
-		if g != nil {
-			grants = append(grants, g)
-			continue
-		}
+	}
+	v.checkGrants()
 
-		v, err := verifyBundle(s, b, earlier, opts.at == "seal")
-		if err != nil {
+	if len(v.valid) > 0 {
+		v.failures = append(v.failures, s.Show(v.valid, func(w io.Writer) {
+			for _, view := range v.valid {
+				view.Write(w)
+			}
+		}))
+	}
+	return errors.Join(v.failures...)
+}
+
+// verifying collects the result of each argument.
+type verifying struct {
+	session *program.Session
+	atSeal  bool
+
+	bundles  []verified
+	grants   []grantFile // they are checked after all bundles
+	valid    []render.ProvedView
+	failures []error
+}
+
+type grantFile struct {
+	*grant.Grant
+	file string
+}
+
+// addFile checks a bundle, or notes a grant. It returns only an error that leaves no result standing.
+func (v *verifying) addFile(file string) error {
+	text, err := readArgument(v.session, file)
+	if err != nil {
+		v.failures = append(v.failures, err)
+		return nil
+	}
+	b, g, err := parseBundleOrGrant(text)
+	switch {
+	case err != nil:
+		v.failures = append(v.failures, fmt.Errorf("%.200s: %w", file, err))
+		return nil
+	case g != nil:
+		v.grants = append(v.grants, grantFile{g, file})
+		return nil
+	}
+
+	proved, err := verifyBundle(v.session, b, v.bundles, v.atSeal)
+	if program.ExitCode(err) == program.ExitUsage { // there is no usable trust file
+		return fmt.Errorf("%s: %w", file, err)
+	} else if err != nil {
+		v.failures = append(v.failures, fmt.Errorf("%s: %w", file, err))
+		return nil
+	}
+	for _, earlier := range v.bundles {
+		if err := checkAgreement(earlier, proved); err != nil { // either may be the false one
 			return fmt.Errorf("%s: %w", file, err)
 		}
-		earlier = append(earlier, v)
-		all = append(all, render.ViewOfProof(v.bundle, v.Answer))
 	}
 
-	for _, g := range grants {
-		view, err := verifyGrant(g, earlier, s.Now(), opts.at == "seal")
-		if err != nil {
-			return err
-		}
-		all = append(all, view)
-	}
+	v.bundles = append(v.bundles, proved)
+	v.valid = append(v.valid, render.ViewOfProof(proved.bundle, proved.Answer))
+	return nil
+}
 
-	return s.Show(all, func(w io.Writer) {
-		for _, v := range all {
-			v.Write(w)
+func (v *verifying) checkGrants() {
+	aFileFailed := len(v.failures) > 0
+	for _, g := range v.grants {
+		view, err := verifyGrant(g.Grant, v.bundles, v.session.Now(), v.atSeal)
+		if aFileFailed && newestAbout(g.Iss, v.bundles) == nil { // the user may have named that bundle
+			err = fmt.Errorf("grant %s is not verified, since there is no valid bundle of %s", g.Name, g.Iss)
 		}
-	})
+
+		switch {
+		case err == nil:
+			v.valid = append(v.valid, view)
+		case strings.HasPrefix(input.Token(g.file), "eyJ"): // the argument is the grant itself
+			v.failures = append(v.failures, err)
+		default:
+			v.failures = append(v.failures, fmt.Errorf("%s: %w", g.file, err))
+		}
+	}
 }
 
 // verifyBundle checks one bundle. It builds on what earlier bundles of the same command have proved.
@@ -146,14 +195,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 		}
 		return verified{}, err
 	}
-
-	v := verified{answer, b}
-	for _, e := range earlier {
-		if err := checkAgreement(e, v); err != nil {
-			return verified{}, err
-		}
-	}
-	return v, nil
+	return verified{answer, b}, nil
 }
 
 // verified is a bundle with what it proves.

@@ -65,6 +65,7 @@ from this registry. If it is, discard everything and restart with --after start.
 	f.BoolVar(&opts.answers, "answers", false, "report changes to these identifiers' results, as for a list")
 	f.StringVar(&opts.state, "state", "",
 		"`file` that stores the last results (default: one per list, under watch/ in your wallet directory)")
+	program.Edited.Declare(f, "state")
 	f.DurationVar(&opts.every, "every", 0, "interval between rounds (default: pause as long as the last round took, and at least 5s)")
 	opts.AddColumn(f)
 	opts.addTrust(s, f)

@@ -31,7 +31,8 @@ or verified identifier.
 
 The last results are saved in --state, so the next run reports what changed in between. An
 identifier's first result is not reported. Outages are reported only on standard error; with
---until-now, the exit code is then 3, or 1 if a result failed verification.
+--until-now, the exit code is then 3, or 1 if a result failed verification, a row has no identifier,
+or a country is not trusted.
 
 Without --state, a list is identified by its file name. A piped list that has changed continues from
 the last results of any piped list, so give each job that pipes a list its own --state.`
@@ -47,6 +48,9 @@ type watching struct {
 	store   *changes.Store
 	shared  changes.Shared // only for a list without a name
 	missing map[string]int // how many had no answer in the last round, by kind
+
+	malformed int // rows without an identifier
+	untrusted int // identifiers of the last round whose country the trust file or the zone lacks
 }
 
 // watchAnswers resolves a list in rounds, and prints how the answers change.
@@ -56,7 +60,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 		return program.Usagef("--every is %v: expected more than 0", opts.every)
 	}
 	w := &watching{session: s}
-	if w.items, err = watched(s, opts.args, opts.Flags); err != nil {
+	if w.items, w.malformed, err = watched(s, opts.args, opts.Flags); err != nil {
 		return err
 	}
 
@@ -122,30 +126,29 @@ func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Pr
 }
 
 // watched reads the identifiers of a list, and warns of the rows that have none.
-func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, err error) {
+func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, wrong int, err error) {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer l.Close()
 
 	const warnings = 10
 	seen := map[registry.ID]bool{}
-	wrong := 0
 	for {
 		it, err := l.Next()
 		switch {
 		case err == io.EOF && len(items) == 0 && wrong == 0:
-			return nil, program.Usagef("%s is empty: there is nothing to watch", l.Name)
+			return nil, 0, program.Usagef("%s is empty: there is nothing to watch", l.Name)
 		case err == io.EOF && len(items) == 0:
-			return nil, program.Usagef("there is no identifier to watch")
+			return nil, 0, program.Usagef("there is no identifier to watch")
 		case err == io.EOF:
 			if wrong > warnings {
 				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
 			}
-			return items, nil
+			return items, wrong, nil
 		case err != nil:
-			return nil, program.Usage(err)
+			return nil, 0, program.Usage(err)
 		case it.Err != nil:
 			wrong++
 			if wrong <= warnings {

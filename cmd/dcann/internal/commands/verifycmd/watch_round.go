@@ -3,8 +3,10 @@ package verifycmd
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
@@ -19,6 +21,7 @@ func (w *watching) round(ctx context.Context) error {
 	first := map[string]int{}
 	missing := map[string]int{}
 	example := map[string]string{}
+	w.untrusted = 0
 
 	for some := range slices.Chunk(w.items, lists.BatchItems) {
 		shared, err := w.shared.Last(idsOf(some))
@@ -32,6 +35,9 @@ func (w *watching) round(ctx context.Context) error {
 		note := func(it lists.Item, found lists.Answer) error {
 			asked++
 			facts, refusal := factsOf(found)
+			if refusal.Kind == registry.Misdirected { // it is stored too, so that the change is reported
+				w.untrusted++
+			}
 			if facts == nil {
 				missing[string(refusal.Kind)]++
 				example[string(refusal.Kind)] = it.Text + ": " + refusal.Detail
@@ -119,11 +125,30 @@ func (w *watching) tellOfOutages(missing map[string]int, example map[string]stri
 // failure returns an error if the last round has left identifiers without an answer.
 func (w *watching) failure() error {
 	_, total, text := lists.Tally(w.missing)
-	kind := registry.Unavailable
-	if total == 0 {
-		return nil
-	} else if w.missing[string(registry.Unverifiable)] > 0 {
-		kind = registry.Unverifiable
+	var problems []string
+	if total > 0 {
+		problems = append(problems, fmt.Sprintf("%d of %d identifiers could not be resolved this time: %s", total, len(w.items), text))
 	}
-	return registry.Errorf(kind, "%d of %d identifiers could not be resolved this time: %s", total, len(w.items), text)
+	if w.untrusted > 0 {
+		problems = append(problems, fmt.Sprintf("%d of %d identifiers are not watched, since their country is not trusted: "+
+			"add it to --trust, or use --zone", w.untrusted, len(w.items)))
+	}
+	if w.malformed > 0 {
+		problems = append(problems, render.Counted(w.malformed, "line of the list has", "lines of the list have")+" no identifier")
+	}
+
+	var kind registry.Kind
+	switch {
+	case w.missing[string(registry.Unverifiable)] > 0:
+		kind = registry.Unverifiable
+	case total > 0:
+		kind = registry.Unavailable
+	case w.untrusted > 0:
+		kind = registry.Misdirected
+	case w.malformed > 0:
+		kind = registry.Invalid
+	default:
+		return nil
+	}
+	return registry.Errorf(kind, "%s", strings.Join(problems, "; "))
 }

@@ -131,6 +131,7 @@ func (k *keeper) Add(s *server.Settings) {
 	process.AddPassphrase(f)
 	s.AddNetwork()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
+	program.Edited.Declare(f, "dir")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
 	process.Annotate(f, process.IsPath, "dir", "key")

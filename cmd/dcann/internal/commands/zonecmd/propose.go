@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -43,6 +42,7 @@ type changes struct {
 func (c *changes) add(f *pflag.FlagSet) {
 	c.flags = f
 	f.StringVar(&c.out, "out", "", "file for the proposal; it must not exist")
+	program.NewFile.Declare(f, "out")
 	f.StringArrayVar(&c.members, "member", nil, "add a board member, or replace a member's key: `NAME=KEY`")
 	f.IntVar(&c.threshold, "threshold", 0, "number of members who must sign")
 	f.StringVar(&c.online, "online-key", "", "the key that dcann zone keep signs with")
@@ -156,7 +156,7 @@ func (c *changes) propose(base *federation.Zone) error {
 
 	text, err := p.JSON()
 	if err == nil {
-		err = vfsutil.Create(c.out, text, 0o644)
+		err = c.Write(c.out, text, 0o644)
 	}
 	if err != nil {
 		return program.Usagef("--out: %w", err)

@@ -49,7 +49,12 @@ should generate and keep their keys on an offline machine.`,
 	}
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
+	program.NewFile.Declare(c.Flags(), "out")
 	c.RunE = func(*cobra.Command, []string) error {
+		if err := s.RefusePassphrase("use dcann key new --seal"); err != nil {
+			return err
+		}
+
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err == nil {
 			err = wallet.CreateKey(out, key)
@@ -88,6 +93,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 	c.Flags().StringVar(&root, "zone-root", "", "your own trusted root file of the zone")
 	c.Flags().StringVar(&key, "key", "", "your key file; without it, the proposal is only shown")
 	c.Flags().BoolVar(&instead, "instead", false, "sign a second proposal for the same version, because the one that you signed was abandoned")
+	cli.WritesLastArgument(c, program.Edited)
 
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
@@ -159,7 +165,7 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 	if err != nil {
 		return err
 	}
-	return program.ConfigError(vfsutil.Replace(path, text, 0o644))
+	return program.ConfigError(s.Write(path, text, 0o644))
 }
 
 func newPublishCommand(s *program.Session) *cobra.Command {
@@ -176,6 +182,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")
+	program.Edited.Declare(c.Flags(), "dir")
 	c.Flags().StringVar(&key, "key", "", "the online key")
 
 	c.RunE = func(_ *cobra.Command, args []string) error {

@@ -72,6 +72,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	s.addCluster(f)
 	s.Backups.Add(f)
 	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
+	program.ReadyFile.Declare(f, "ready-file")
 
 	process.Annotate(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key",
 		"node-cert", "node-key", "node-ca", "ca", "ready-file")

@@ -73,7 +73,7 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 		}
 	}
 
-	for _, err := range check() {
+	for _, err := range append(check(), checkReadyFile(settings)) {
 		if warning, ok := err.(Warning); ok {
 			result.Warnings = append(result.Warnings, string(warning))
 		} else if err != nil {

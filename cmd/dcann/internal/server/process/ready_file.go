@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/spf13/pflag"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/registry/wire"
@@ -34,12 +36,24 @@ func ClearReadyFile(path string) error {
 	if path == "" {
 		return nil
 	}
+	if err := program.ReadyFile.Check(path); err != nil { // the root has not seen a setting from a file or a variable
+		return ReadyFileError(err)
+	}
 	_ = os.Remove(unannounced(path)) // it may be a link, and Create follows none
 	err := errors.Join(Unannounce(path), durable.Create(unannounced(path), nil, 0o644))
 	if err == nil {
 		err = os.Remove(unannounced(path))
 	}
 	return ReadyFileError(err)
+}
+
+// checkReadyFile is for dcann config check, whose user may have fewer rights than the server.
+func checkReadyFile(settings *pflag.FlagSet) error {
+	path, _ := settings.GetString("ready-file") // empty if there is no such setting
+	if err := program.ReadyFile.Check(path); !errors.Is(err, os.ErrPermission) {
+		return ReadyFileError(err)
+	}
+	return nil
 }
 
 // ReadyFileError returns a usage error, unless the disk is full or err is nil.

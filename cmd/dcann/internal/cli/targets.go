@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// TargetArgument is the annotation of a command whose last argument is an output path. Its value is a program.Target.
+const TargetArgument = "target"
+
+// WritesLastArgument declares the last argument of c as an output path.
+func WritesLastArgument(c *cobra.Command, t program.Target) {
+	if c.Annotations == nil {
+		c.Annotations = map[string]string{}
+	}
+	c.Annotations[TargetArgument] = string(t)
+}
+
+// CheckTargets refuses to run c if one of its output paths names a file that it may not replace.
+func CheckTargets(s *program.Session, c *cobra.Command, args []string) (err error) {
+	if t := c.Annotations[TargetArgument]; t != "" {
+		last := len(args) - 1
+		if args[last] == "" {
+			return program.Usagef("the name of the file is empty: check for an unset shell variable")
+		}
+		if err := s.AddTarget(program.Target(t), args[last], args[:last]); err != nil {
+			return program.Usage(err)
+		}
+	}
+
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if t := program.TargetOf(f); t != "" && err == nil {
+			if refusal := s.AddTarget(t, f.Value.String(), args); refusal != nil {
+				err = program.Usagef("--%s: %w", f.Name, refusal)
+			}
+		}
+	})
+	return err
+}
