@@ -47,7 +47,8 @@ func storeWithWildcard(term *terminal) {
 	term.expect(2, "vault put purchases/scans/ *.doc", "*.doc")
 
 	term.write("back/march.pdf", "an older version")
-	term.expect(0, "vault get purchases/scans/ --out back", "wrote 2 files")
+	term.expect(1, "vault get purchases/scans/ --out back", "wrote 1 file", "add --replace")
+	term.expect(0, "vault get purchases/scans/ --out back --replace", "wrote 1 file; 1 unchanged")
 	if got := term.read("back/march.pdf"); got != "March\r\n" {
 		term.t.Errorf("march.pdf came back as %q", got)
 	}

@@ -11,11 +11,13 @@ import (
 const TargetArgument = "target"
 
 // WritesLastArgument declares the last argument of c as an output path.
-func WritesLastArgument(c *cobra.Command, t program.Target) {
+func WritesLastArgument(c *cobra.Command, t program.Target) { annotate(c, TargetArgument, string(t)) }
+
+func annotate(c *cobra.Command, key, value string) {
 	if c.Annotations == nil {
 		c.Annotations = map[string]string{}
 	}
-	c.Annotations[TargetArgument] = string(t)
+	c.Annotations[key] = value
 }
 
 // CheckTargets refuses to run c if one of its output paths names a file that it may not replace.

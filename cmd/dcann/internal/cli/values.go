@@ -33,6 +33,3 @@ func Expand(base string, terms []string) []string {
 	}
 	return full
 }
-
-// SealAfterwards is the advice of Session.RefusePassphrase for a command that makes several keys.
-const SealAfterwards = "leave it out, and encrypt the new keys afterwards with dcann key seal"

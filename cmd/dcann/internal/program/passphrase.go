@@ -67,7 +67,7 @@ func unsealTyped(file []byte, passphrase string) ([]byte, error) {
 
 // givenPassphrase takes the passphrase from --passphrase-file or the environment, if there is one.
 func (ring *Keyring) givenPassphrase() (given bool, err error) {
-	ring.session.outcome.usedPassphrase = true
+	ring.session.notePassphraseUsed()
 	if ring.passphrase == "" && ring.session.PassphraseFile != "" {
 		ring.passphrase, err = readPassphrase(ring.session.PassphraseFile)
 	} else if ring.passphrase == "" {

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -38,6 +39,9 @@ const (
 
 	// Resumed is a new file, or the one of an interrupted run. The command recognises that, and replaces nothing.
 	Resumed Target = "resumed file"
+
+	// Backup is like NewOrStdout, but internal/backups refuses an existing file: it has a time limit for a disk that hangs.
+	Backup Target = "backup"
 )
 
 // Stdout is the path that means standard output.
@@ -59,7 +63,7 @@ func TargetOf(f *pflag.Flag) Target {
 }
 
 func (t Target) streams() bool {
-	return t == NewOrStdout || t == Results || t == Sample || t == Download
+	return t == NewOrStdout || t == Results || t == Sample || t == Download || t == Backup
 }
 
 // Check refuses a path at which a file of this kind would destroy another. It changes nothing.
@@ -71,7 +75,7 @@ func (t Target) Check(path string) error {
 		return errors.New("this cannot go to standard output: give a name in place of -")
 	case t == NewFile, t == NewOrStdout:
 		return checkNew(path)
-	case t == Resumed, t == Download:
+	case t == Resumed, t == Download, t == Backup:
 		return nil
 	}
 
@@ -128,16 +132,14 @@ func (s *Session) AddTarget(t Target, path string, args []string) error {
 	}
 	s.targets[path] = t
 
-	if t == Results { // an earlier result is also a list
-		if err := s.checkNotInput(path, args...); err != nil {
-			return err
-		}
-	} else if t != Download && t != Resumed {
-		if err := s.checkNotInput(path); err != nil {
-			return err
-		}
+	var err error
+	switch t {
+	case Results: // an earlier result is also a list
+		err = s.checkNotInput(path, args...)
+	case ReadyFile, MetricsFile, Sample, Edited:
+		err = s.checkNotInput(path)
 	}
-	return t.Check(path)
+	return cmp.Or(err, t.Check(path))
 }
 
 // checkNotInput refuses a file that the command also gets as standard input, in a flag that takes a file, or in inputs.
@@ -190,7 +192,7 @@ func (s *Session) MayOverwrite(path string, replace bool) error {
 // Write writes a whole file to one of the command's declared output paths, or nothing.
 func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	t := s.targets[path]
-	if t == "" || t == Download {
+	if t == "" || t == Download || t == Backup {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
 	if err := t.Check(path); err != nil { // again, since time has passed

@@ -15,7 +15,7 @@ var earlierFiles = map[Target]*regexp.Regexp{
 		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // the header of CSV
 		`|^did:dcann:\S+  ([a-z-]+ (passport|organisation)?(, .*)?\r?\n|(accepted|withdrawn) \S+  )` + // text
 		`|^.*  [a-z-]+: .* \(line \d+\)\r?\n`), // text that begins with a refusal
-	ReadyFile:   regexp.MustCompile(`^\{"http":"[^"]*"(,"(issuer|wallet|key|zone|api|admin|monitor|country)":"(\\.|[^"])*")*\}\s*$`),
+	ReadyFile:   regexp.MustCompile(`^\{"http":"(\\.|[^"])*"(,"(issuer|wallet|key|zone|api|admin|monitor|country)":"(\\.|[^"])*")*\}\s*$`),
 	MetricsFile: regexp.MustCompile(`^# HELP dcann_rehearsal_`),
 	Sample:      regexp.MustCompile(`^HTTP/1\.\d 201 `),
 }

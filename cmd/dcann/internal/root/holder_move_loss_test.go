@@ -21,7 +21,8 @@ func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 		d.tamperWithFiles(root, "shoes", "sh0es")
 		p.expectExit(program.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
 
-		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
+		// A strand that fails does not stop the next one.
+		p.expectExit(program.ExitRefused, "cancelled 1 move", "strand", "move", "unknown", "purchases", "--cancel", "--yes")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
 }

@@ -325,6 +325,7 @@ func (f *openServer) announce() error {
 		return nil
 	}
 	f.announced = true
+	f.Session.WarnOfIdlePassphrase()
 	if err := process.Announce(r, f.readyFile); err != nil {
 		return process.ReadyFileError(err)
 	}

@@ -87,13 +87,13 @@ If the company is already registered, pass --company and --sign-key instead of -
 func (o *initOptions) path(name string) string { return filepath.Join(o.dir, name) }
 
 func (o *initOptions) run(ctx context.Context) error {
+	o.rotation = cmp.Or(o.rotation, o.path(rotationFile))
 	text, err := os.ReadFile(o.path(settingsFile))
 	isNew := errors.Is(err, fs.ErrNotExist)
-	if err := o.session.RefusePassphrase(cli.SealAfterwards); err != nil && isNew && o.rotation == "" {
+	if err := o.session.RefusePassphrase(cli.SealAfterwards, o.rotation, o.first.SignKey); err != nil && isNew {
 		return err
 	}
 
-	o.rotation = cmp.Or(o.rotation, o.path(rotationFile))
 	if isNew {
 		text, err = o.draft(ctx)
 	} else if slices.ContainsFunc(o.first.names, o.flags.Changed) {

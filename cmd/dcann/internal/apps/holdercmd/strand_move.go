@@ -138,10 +138,12 @@ func (opts *strandMoveOptions) report(result any, moved holder.Moved) error {
 
 func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
 	var all []holder.Unfinished
+	var failed error
 	for _, name := range opts.strands {
 		cancelled, err := p.Moves.Cancel(ctx, name, opts.move)
 		if err != nil {
-			return err
+			failed = errors.Join(failed, err)
+			continue
 		}
 		all = append(all, cancelled...)
 		if cancelled == nil {
@@ -149,7 +151,10 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 				"If an unfinished move left copies of the strand's files at another vault, name that vault's provider with --to", name)
 		}
 	}
-	return opts.session.Did(all, "cancelled %s", render.Counted(len(all), "move", "moves"))
+	if failed != nil && all == nil {
+		return failed
+	}
+	return errors.Join(failed, opts.session.Did(all, "cancelled %s", render.Counted(len(all), "move", "moves")))
 }
 
 func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {

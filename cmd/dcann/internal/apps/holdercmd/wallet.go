@@ -50,14 +50,12 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 	}
 	c.Flags().StringVar(&opts.file, "sheet", "", "write the sheet to this new `file`, and print only the identifier")
 	program.NewOrStdout.Declare(c.Flags(), "sheet")
+	cli.WritesPlainSecrets(c, cli.SealAfterwards)
 	s.Zone.Add(c.Flags())
 	return c
 }
 
 func runWalletInit(ctx context.Context, opts *walletInitOptions) error {
-	if err := opts.session.RefusePassphrase(cli.SealAfterwards); err != nil {
-		return err
-	}
 	return opts.withDevice(ctx, func(dev *holder.Device) error {
 		return dev.Init(ctx, func(s sheet.Sheet) error { return showSheet(opts.session, s, opts.file) })
 	})

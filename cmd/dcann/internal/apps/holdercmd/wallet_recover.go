@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
 )
 
 type walletRecoverOptions struct {
@@ -90,6 +91,9 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 }
 
 func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err error) {
+	if err := opts.session.RefusePassphrase(cli.SealAfterwards, append(keyFilesOf(opts.session.Wallet), opts.keyFile)...); err != nil {
+		return err
+	}
 	if opts.newSheet != "" {
 		if opts.claim.NewSheet, err = openNewSheet(opts.session, opts.newSheet); err != nil {
 			return err
@@ -110,15 +114,19 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 			"check dcann strand list, dcann grant list and dcann vault ls --deleted"
 	}
 
-	err = opts.withDevice(ctx, func(dev *holder.Device) error {
-		opensNoKey := opts.keyFile == "" && dev.Owner.Passport == ""
-		if err := opts.session.RefusePassphrase(cli.SealAfterwards); err != nil && opensNoKey {
-			return err
-		}
-		return run(ctx, opts, dev)
-	})
+	err = opts.withDevice(ctx, func(dev *holder.Device) error { return run(ctx, opts, dev) })
 	warnIfUnconfirmed(opts, opts.claim.NewSheet, err)
 	return err
+}
+
+// keyFilesOf returns the key files of a wallet directory, as far as it can be read.
+func keyFilesOf(dir wallet.Dir) (files []string) {
+	names, _ := dir.Keys()
+	for _, name := range names {
+		file, _ := dir.KeyFile(name)
+		files = append(files, file)
+	}
+	return files
 }
 
 // readRecovery sets the passport and the key of r.

@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
@@ -62,7 +63,8 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
-	program.NewOrStdout.Declare(f, "to")
+	program.Backup.Declare(f, "to")
+	cli.WritesPlainSecrets(c, "give --recipient, or set backup-recipients")
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
 	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
@@ -74,10 +76,6 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 // Configure completes the flags with the server's settings, and checks them.
 func (o *Output) Configure(s *program.Session, settings process.BackupSettings) error {
-	if err := s.RefusePassphrase("give --recipient, or set backup-recipients"); err != nil {
-		return err
-	}
-
 	o.Env = Env(s, settings)
 	o.Stdout = s.Stdout
 	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(settings) }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
 // flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann/internal/root derives
@@ -21,7 +23,8 @@ func GlobalFlags(c *cobra.Command) *pflag.FlagSet {
 	line, _, _ = strings.Cut(line, "\n")
 	read := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
 	c.InheritedFlags().VisitAll(func(f *pflag.Flag) {
-		if slices.Contains(strings.Fields(line), f.Name) {
+		refused := f.Name == "passphrase-file" && c.Annotations[cli.PlainSecrets] != ""
+		if slices.Contains(strings.Fields(line), f.Name) && !refused {
 			read.AddFlag(f)
 		}
 	})

@@ -79,6 +79,9 @@ func packCountry(s *program.Session, nodeKind process.Kind, dir string) error {
 		}
 	}
 
+	if err := s.RefusePassphrase("leave it out, and encrypt the archives afterwards, for example with age"); err != nil {
+		return err
+	}
 	for i, path := range paths {
 		if err := replaceFile(path, archives[i], 0o600); err != nil {
 			return err

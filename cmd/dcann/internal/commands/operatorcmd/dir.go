@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/input"
@@ -311,6 +312,9 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 	}
 	plan = append(plan, more...)
 	if err := checkPlan(plan); err != nil {
+		return err
+	}
+	if err := a.RefusePassphrase(cli.SealAfterwards); err != nil {
 		return err
 	}
 	warnOfLoopback(a, plan)

@@ -75,6 +75,10 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 			return err
 		}
 
+		if err := a.RefusePassphrase(cli.SealAfterwards); err != nil && !drop {
+			return err
+		}
+
 		switch {
 		case add:
 			return addAuthority(a, d, members)

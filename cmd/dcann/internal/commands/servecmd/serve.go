@@ -167,6 +167,7 @@ func run(ctx context.Context, a *program.Session, config node.Config, readyFile 
 				break
 			}
 			started()
+			a.WarnOfIdlePassphrase()
 			manager.Send("READY=1\nSTATUS=answering at " + n.URL())
 			<-ctx.Done()
 		case <-ctx.Done():

@@ -50,11 +50,8 @@ should generate and keep their keys on an offline machine.`,
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
 	program.NewFile.Declare(c.Flags(), "out")
+	cli.WritesPlainSecrets(c, "use dcann key new --seal")
 	c.RunE = func(*cobra.Command, []string) error {
-		if err := s.RefusePassphrase("use dcann key new --seal"); err != nil {
-			return err
-		}
-
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err == nil {
 			err = wallet.CreateKey(out, key)

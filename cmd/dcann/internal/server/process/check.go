@@ -2,7 +2,6 @@ package process
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"slices"
@@ -62,8 +61,7 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 	best := math.MinInt
 	for _, kind := range kinds {
 		// The settings of this file must not reach the next file.
-		flags, own := kind.New(&program.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output,
-			PassphraseFile: a.PassphraseFile, Env: env})
+		flags, own := kind.New(a.Aside(env))
 		_ = flags.Set("config", path) // any text is valid
 		if fit := fitOf(kind, flags, values); fit > best {
 			best = fit

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+)
+
+// A server must start over the ready file that it left at a crash, whichever members that has.
+func TestStartClearsAReadyFileWithAllMembers(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "ready")
+	for _, ready := range []any{new(Readiness), new(program.Readiness)} {
+		for _, member := range reflect.ValueOf(ready).Elem().Fields() {
+			member.SetString(`unix:C:\a "b"`)
+		}
+		if err := process.Announce(ready, path); err != nil {
+			t.Fatal(err)
+		}
+		if err := process.ClearReadyFile(path); err != nil {
+			t.Errorf("%T: %v", ready, err)
+		}
+	}
+}
