@@ -12,6 +12,10 @@ import (
 const (
 	shortestStall = time.Second
 	longestStall  = 3 * time.Second
+
+	// waitingStall is the lower bound for a Waiting request. It exceeds the usual wait for a checkpoint, and leaves a hedge
+	// time to finish within a server's deadline of 3 s.
+	waitingStall = 1500 * time.Millisecond
 )
 
 // Kind classifies a request by its expected response time.
@@ -142,7 +146,10 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 
 	flows := n.flowsOf(kind)
 	stall := min(max(flows[0].latency+4*flows[0].variation, shortestStall), longestStall)
-	if kind == Waiting {
+	switch {
+	case kind == Waiting && hedges == 0:
+		stall = max(stall, waitingStall)
+	case kind == Waiting: // two requests without a response suggest that the node really waits
 		stall = longestStall
 	}
 	if time.Since(progress) < stall+time.Duration(hedges)*stall/2 {

@@ -244,3 +244,38 @@ func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 		}
 	})
 }
+
+// A lost request that asks the node to wait is repeated within a server's deadline. One that really waits is repeated only once
+// in that time, and only while the budget lasts.
+func TestWaitingRequestIsHedgedOnceFromBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := usually(roundTrip)
+		succeeds := func(s *script) bool {
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
+			_, err := Sender{Node: node, Next: s, Kind: Waiting, MaxBytes: 100}.RoundTrip(r)
+			return err == nil
+		}
+
+		for i := range 3 * hedgeBurst {
+			if !succeeds(&script{replies: []reply{lost, {roundTrip, http.StatusOK}}}) {
+				t.Fatalf("lost request %d has failed, want the hedge's response", i)
+			}
+		}
+
+		for _, c := range []struct {
+			wait       time.Duration
+			wantHedges int64
+		}{{1400 * time.Millisecond, 0}, {2900 * time.Millisecond, hedgeBurst}} {
+			const requests = 15
+			s := &script{replies: []reply{{c.wait, http.StatusOK}}}
+			for range requests {
+				succeeds(s)
+			}
+			if got := s.sent.Load() - requests; got != c.wantHedges {
+				t.Errorf("a node that waits %s has got %d hedges, want %d", c.wait, got, c.wantHedges)
+			}
+		}
+	})
+}
