@@ -106,10 +106,13 @@ type Config struct {
 	LogHost string
 
 	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
-	// voters the same file, usually the one that you publish. The root zone's cosigners are asked too. /readyz warns if there is none.
+	// voters the same file, usually the one that you publish. /readyz warns if there is no witness.
 	//
 	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway.
-	// Writes never wait for witnesses.
+	// Writes never wait for witnesses. A new leader signs nothing until a quorum has responded.
+	//
+	// With a root zone, the leader collects the zone's quorum too, but waits for it only while the zone's cosigners work.
+	// If they stop responding, one checkpoint is 8 s late, and only clients of the zone lose their proofs.
 	Witnesses string
 
 	// Zone lists the URLs or absolute directories of the root zone. ZoneRoot is a trusted root file of that

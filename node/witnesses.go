@@ -52,7 +52,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 }
 
 // witnessesOf implements cluster.Config.Witnesses. The clients of the file in Config.Witnesses and those of the root zone each
-// require their own quorum, so a registry with both needs both.
+// require their own quorum, so a registry with both collects both. It depends only on the first (see logsigner.Round.Wait).
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	inZone, toZone := n.zone.witnesses(country)
 	switch {

@@ -41,7 +41,8 @@ type Consultation struct {
 var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
 
 // Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log.
-// That detects a registry whose disks were all rolled back, before it signs a fork.
+// That detects a registry whose disks were all rolled back, before it signs a fork. Of two quorums, it is always
+// the first: if either would do, two signers could each reach one of them. Any witness can object.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrAhead, in this and later
 // calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are
@@ -63,7 +64,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	agree := map[string]bool{} // by name: the witness has confirmed the log
 	failures := ""
 	for range all {
-		if ws.trust.IsQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
+		if ws.trust.IsFirstQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
 			timer := time.AfterFunc(objectionGrace, cancel)
 			defer timer.Stop()
 		}
@@ -88,7 +89,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		}
 	}
 
-	if !ws.trust.IsQuorum(agree) {
+	if !ws.trust.IsFirstQuorum(agree) {
 		return fmt.Errorf("too few witnesses have confirmed that they never saw a longer log than this one, of %d entries%s",
 			q.Next.Size, failures)
 	}
@@ -106,6 +107,18 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 	for name, a := range before.states {
 		if ws.states[name] != nil {
 			ws.states[name].pauseEnd.Store(a.pauseEnd.Load())
+		}
+	}
+}
+
+// Resume starts from the last published checkpoint, which another leader may have collected. Its cosigners count as working, and
+// the other witnesses as down. Call it before the first request.
+func (ws *Witnesses) Resume(published proof.Checkpoint) {
+	for name, cosigned := range Cosigners(ws.trust, published) {
+		ws.states[name].patience.Store(0)
+		if cosigned {
+			ws.states[name].patience.Store(int64(secondQuorumWait))
+			ws.states[name].size = published.Size
 		}
 	}
 }

@@ -54,8 +54,8 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	cosigned, quorum := ws.Ask(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
-	if !quorum || !strings.Contains(cosigned, "— witness.example ") {
+	cosigned, signers := ws.Ask(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
+	if !ws.trust.IsQuorum(signers) || !strings.Contains(cosigned, "— witness.example ") {
 		t.Fatalf("got %.300s, want a quorum with the cosignature of witness.example", cosigned)
 	}
 

@@ -34,6 +34,10 @@ const (
 	// other witnesses than the fastest. It waits only for witnesses that answered this quickly last time.
 	stragglerWait = time.Second
 
+	// secondQuorumWait is how long a checkpoint that has the first of two quorums waits for a working witness of the second. A
+	// witness that is known to be slower gets twice its last response time.
+	secondQuorumWait = 8 * time.Second
+
 	retryPause = 500 * time.Millisecond
 	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
 )
@@ -61,6 +65,7 @@ type Witnesses struct {
 // witnessState is what the node knows about one witness.
 type witnessState struct {
 	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
+	patience atomic.Int64              // the time.Duration that a second quorum waits for it; 0 unless it cosigned the last request
 	pauseEnd atomic.Pointer[time.Time] // the witness has asked for no requests before this time
 
 	lock   chan struct{} // a lock, held while the witness is asked; guards the fields below
@@ -115,6 +120,7 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(s
 	for _, w := range trust.Witnesses("") { // all witnesses, for any log
 		ws.states[w.Name] = &witnessState{lock: make(chan struct{}, 1)}
 		ws.states[w.Name].prompt.Store(true)
+		ws.states[w.Name].patience.Store(int64(secondQuorumWait))
 	}
 	return ws
 }
@@ -152,14 +158,6 @@ func (a *witnessState) checkPause() error {
 	return nil
 }
 
-// Round collects the cosignatures for one checkpoint.
-type Round struct {
-	checkpoint proof.Checkpoint
-	trust      *proof.Trust
-	awaited    map[string]bool // the witnesses that were prompt last time, and have not answered yet
-	answers    chan cosignature
-}
-
 // cosignature is a witness's answer. line is empty if the request failed and will be retried.
 type cosignature struct {
 	name, line string
@@ -178,20 +176,23 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 		checkpoint: c,
 		trust:      ws.trust,
 		awaited:    map[string]bool{},
-		answers:    make(chan cosignature, 2*len(ws.states)), // each witness sends at most two, and must not block
+		began:      time.Now(),
+		working:    map[string]time.Duration{},
+		answers:    make(chan cosignature, (1+reportedAttempts)*len(ws.states)), // a witness must not block
 	}
 	for _, w := range ws.trust.Witnesses(c.Origin) {
 		if ws.states[w.Name].prompt.Swap(false) {
 			r.awaited[w.Name] = true
 		}
+		r.working[w.Name] = time.Duration(ws.states[w.Name].patience.Swap(0))
 		ws.work.Go(func() { ws.cosignWithRetries(ctx, round, w, log, r) })
 	}
 	return r
 }
 
 // cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a
-// request in flight, while round only stops the retries. If the first attempt fails, r gets an empty answer, so that it
-// stops waiting for this witness. Later failures are not sent.
+// request in flight, while round only stops the retries. If one of the first attempts fails, r gets an empty answer, so
+// that it stops waiting for this witness. Later failures are not sent.
 func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
 	a := ws.states[w.Name]
 	select {
@@ -204,7 +205,10 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 	for attempt := 0; round.Err() == nil; attempt++ {
 		s, err := ws.cosign(ctx, w, r.checkpoint, log)
 		a.prompt.Store(err == nil && s.took <= stragglerWait)
-		if err == nil || attempt == 0 {
+		if err == nil && timely(s.at, r.checkpoint) {
+			a.patience.Store(int64(max(secondQuorumWait, 2*s.took)))
+		}
+		if err == nil || attempt < reportedAttempts {
 			r.answers <- s
 		}
 		ws.report(ctx, w, err)
@@ -319,39 +323,20 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 	}
 }
 
+// QuorumWorks reports whether the witnesses that have cosigned their last request form all quorums.
+func (ws *Witnesses) QuorumWorks() bool {
+	working := map[string]bool{}
+	for name, a := range ws.states {
+		working[name] = a.patience.Load() > 0
+	}
+	return ws.trust.IsQuorum(working)
+}
+
 // Failure returns why the last request to the named witness has failed, or nil. Any goroutine may call it.
 func (ws *Witnesses) Failure(name string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return ws.failures[name]
-}
-
-// Wait returns the checkpoint with its cosignatures once they form a quorum, or when ctx is done. A cosignature whose time is
-// more than proof.MaxSkew from the checkpoint's is included, but does not count toward the quorum. Call Wait only once.
-func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
-	cosigned = r.checkpoint.Note
-	names := map[string]bool{}
-	var late <-chan time.Time
-	for {
-		quorum = r.trust.IsQuorum(names)
-		if quorum && len(r.awaited) == 0 {
-			return cosigned, true
-		}
-		if quorum && late == nil {
-			late = time.After(stragglerWait)
-		}
-
-		select {
-		case s := <-r.answers:
-			delete(r.awaited, s.name)
-			cosigned += s.line
-			names[s.name] = timely(s.at, r.checkpoint)
-		case <-late:
-			return cosigned, true
-		case <-ctx.Done():
-			return cosigned, quorum
-		}
-	}
 }
 
 // timely reports whether a cosignature's time is within proof.MaxSkew of the checkpoint's.

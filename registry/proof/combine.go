@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"maps"
 	"slices"
@@ -32,6 +33,9 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	}
 	both.quorum = "both quorums"
 	both.groups[both.quorum] = group{2, []string{t.quorum, renamed[other.quorum]}}
+	if t.quorum != none {
+		both.firstQuorum = t.quorum
+	}
 
 	both.logs = map[string]*origin{}
 	for name, o := range t.logs {
@@ -39,6 +43,12 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	}
 	both.indexVerifiers()
 	return &both
+}
+
+// IsFirstQuorum is IsQuorum for only the first of the two files that WithWitnessesOf has combined. If that file demands no
+// cosignature, or t is a single file, it is the same as IsQuorum.
+func (t *Trust) IsFirstQuorum(names map[string]bool) bool {
+	return t.has(cmp.Or(t.firstQuorum, t.quorum), names)
 }
 
 // addWitness adds a witness unless t has its key. It returns the witness's name in t.

@@ -41,4 +41,12 @@ func TestCombinedTrustNeedsBothQuorums(t *testing.T) {
 			t.Errorf("%s are a quorum: got %t, want %t", names, got, want)
 		}
 	}
+
+	onlyOwn, onlyZone := map[string]bool{"a": true}, map[string]bool{"a (2)": true}
+	if !both.IsFirstQuorum(onlyOwn) || both.IsFirstQuorum(onlyZone) {
+		t.Error("the first quorum is not that of the first file")
+	}
+	if parse("quorum none\n").WithWitnessesOf(zone).IsFirstQuorum(nil) {
+		t.Error("a first file without a quorum has replaced the quorum of the second")
+	}
 }

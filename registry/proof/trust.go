@@ -27,6 +27,8 @@ type Trust struct {
 	quorum    string            // name of a witness or group; "none" if no cosignature is needed
 	sum       [sha256.Size]byte // of the file
 
+	firstQuorum string // in a result of WithWitnessesOf, the quorum of IsFirstQuorum; otherwise empty
+
 	successors map[successor]uint64 // the epoch from which on each has the log
 	ever       *Trust               // the logs and the former logs; nil if the file has no former log
 	zone       *Zone                // nil without a root zone

@@ -112,6 +112,9 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 		c.client = logsigner.NewWitnesses(trust, transport, nil)
 		c.client.Event = c.Event
 		c.client.Remember(previous)
+		if last := c.State.Log().Published(); last != nil {
+			c.client.Resume(last.Checkpoint)
+		}
 	}
 	c.lastClient.Store(c.client)
 }

@@ -67,6 +67,7 @@ type Cosigner struct {
 	consulted      bool // a quorum of witnesses has answered
 
 	waitingSince time.Time // when the wait for a quorum of cosignatures began; zero if there is no wait
+	lacksQuorum  bool      // the last checkpoint that this node has collected lacks a quorum
 	unwitnessed  atomic.Uint64
 	lastClient   atomic.Pointer[logsigner.Witnesses] // client, for other goroutines
 }
@@ -109,7 +110,8 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	defer cancel()
 
 	round := c.client.Ask(ctx, checkpoint, c.State.Log())
-	cosigned, quorum := round.Wait(waitCtx)
+	cosigned, signers := round.Wait(waitCtx)
+	quorum := c.trust.IsFirstQuorum(signers)
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return "", err
 	}
@@ -122,14 +124,29 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	// An operator can overrule a witness's objection. Once that witness has cosigned again, its next objection counts again.
 	_ = c.client.EndOverrulings(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
-	if !quorum {
+	lackedQuorum := c.lacksQuorum
+	c.lacksQuorum = !c.trust.IsQuorum(signers)
+	if c.lacksQuorum {
 		c.unwitnessed.Add(1)
+	}
+
+	switch {
+	case quorum && c.lacksQuorum && !lackedQuorum: // logged once, because such checkpoints can follow each other quickly
+		const what = "the root zone's witnesses and auditors do not cosign: checkpoints are published with only the quorum " +
+			"of the setting 'witnesses', and clients of the zone refuse all proofs"
+		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)
+	case !quorum:
 		what := fmt.Sprintf("no quorum of witnesses has cosigned within %s, and within %s of the seal's time: "+
 			"the checkpoint is published without one, and clients that demand it refuse all proofs",
 			c.QuorumTimeout, proof.MaxSkew)
 		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)
 	}
 	return cosigned, nil
+}
+
+// hasRecovered reports whether the last checkpoint lacks a quorum that the next one would get.
+func (c *Cosigner) hasRecovered() bool {
+	return c.lacksQuorum && c.client != nil && c.client.QuorumWorks()
 }
 
 // checkObjections stores what the witnesses have objected in this term, and returns an error while any objection stands.

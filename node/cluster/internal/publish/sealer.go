@@ -22,6 +22,10 @@ import (
 // state.Store.SealDue decides how often the journal is sealed.
 const idleInterval = time.Second
 
+// resealAfter is how soon a checkpoint without a quorum is replaced, once its witnesses work again. Clients refuse all proofs
+// until then, and an idle registry would not seal for a minute.
+const resealAfter = 5 * time.Second
+
 // Sealer seals the journal while this node leads, and has each seal published.
 //
 // Seals need a minimum cluster version. Below it, every node backfills instead: it builds the log from its
@@ -104,6 +108,11 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	// Sleep until the next seal is due. After a failure to publish, new entries must not cut the sleep short, or each of them
 	// would cause another attempt.
 	due, _ := s.State.SealDue()
+	if last := s.State.Log().Published(); last != nil && published && s.Publisher.Cosigner.hasRecovered() {
+		if early := last.Time.Add(resealAfter); early.Before(due) {
+			due = early
+		}
+	}
 	registryTime := max(s.Now(), s.State.LastTime())
 	if wait := due.Sub(registryTime.Time()); wait > 0 {
 		return min(wait, idleInterval), published

@@ -48,9 +48,9 @@ func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 // Reached reports whether the last round probed the witnesses and reached a quorum.
 func (w *WitnessProbe) Reached() bool { return w.reached.Load() }
 
-// Run probes the witnesses while a checkpoint is overdue, and while this node has a fault. A checkpoint is overdue if one was
-// pending in two rounds in a row, and none was published in between. Run returns when the node closes, or at once on a node that
-// never publishes.
+// Run probes the witnesses while a checkpoint is overdue or lacks its second quorum, and while this node has a fault. A checkpoint
+// is overdue if one was pending in two rounds in a row, and none was published in between. Run returns when the node closes, or at
+// once on a node that never publishes.
 func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.LogSigner == nil || w.Replica {
 		return
@@ -66,11 +66,25 @@ func (w *WitnessProbe) Run() {
 		wasPending = pending
 
 		reached := false
-		if overdue || w.Fault() != nil {
+		if overdue || w.Fault() != nil || w.lacksSecondQuorum(published) {
 			reached = w.probe()
 		}
 		w.reached.Store(reached)
 	})
+}
+
+// lacksSecondQuorum reports whether the leader has stopped waiting for the root zone's cosigners. published can be nil.
+func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
+	if published == nil {
+		return false
+	}
+	trust, _ := w.Witnesses(w.State.Policy().Country)
+	if trust == nil {
+		return false
+	}
+
+	signers := logsigner.Cosigners(trust, published.Checkpoint)
+	return trust.IsFirstQuorum(signers) && !trust.IsQuorum(signers)
 }
 
 // probe updates the fault, and reports whether this node reaches a quorum of witnesses.

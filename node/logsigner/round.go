@@ -1,0 +1,89 @@
+package logsigner
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: that of its own witnesses, and
+// then that of the root zone (proof.Trust.WithWitnessesOf). Each has its own clients, and a checkpoint is published only once.
+
+// reportedAttempts is after how many failed requests a witness counts as down. One failure may be a broken connection.
+const reportedAttempts = 2
+
+// Round collects the cosignatures for one checkpoint.
+type Round struct {
+	checkpoint proof.Checkpoint
+	trust      *proof.Trust
+	began      time.Time
+	awaited    map[string]bool          // the witnesses that were prompt last time, and have not answered yet
+	working    map[string]time.Duration // how long after began a second quorum waits for each witness; 0 if it is down
+	answers    chan cosignature
+}
+
+// Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. A cosignature whose time is
+// more than proof.MaxSkew from the checkpoint's is included, but does not count. Call Wait only once.
+//
+// Wait waits for the first quorum until ctx is done. It waits for the second only while working witnesses can complete it, so
+// that their outage does not delay the clients of the first.
+func (r *Round) Wait(ctx context.Context) (cosigned string, signers map[string]bool) {
+	cosigned = r.checkpoint.Note
+	signers = map[string]bool{}
+	failures := map[string]int{}
+	var stragglersEnd time.Time
+	for {
+		var timeout <-chan time.Time
+		if r.trust.IsFirstQuorum(signers) {
+			wait := r.waitForSecondQuorum(signers)
+			if wait <= 0 && stragglersEnd.IsZero() {
+				stragglersEnd = time.Now().Add(stragglerWait)
+			}
+			if wait <= 0 && len(r.awaited) > 0 {
+				wait = time.Until(stragglersEnd)
+			}
+			if wait <= 0 {
+				return cosigned, signers
+			}
+			timeout = time.After(wait)
+		}
+
+		select {
+		case s := <-r.answers:
+			cosigned += s.line
+			signers[s.name] = timely(s.at, r.checkpoint)
+			delete(r.awaited, s.name)
+			if s.line == "" {
+				failures[s.name]++
+			}
+			if s.line != "" || failures[s.name] == reportedAttempts {
+				delete(r.working, s.name)
+			}
+		case <-timeout:
+		case <-ctx.Done():
+			return cosigned, signers
+		}
+	}
+}
+
+// waitForSecondQuorum returns the time until the next working witness counts as down. It returns 0 if signers are a quorum
+// already, or if the working witnesses cannot make them one.
+func (r *Round) waitForSecondQuorum(signers map[string]bool) time.Duration {
+	expected := maps.Clone(signers)
+	wait := QuorumWait
+	for name, patience := range r.working {
+		if left := patience - time.Since(r.began); left > 0 {
+			expected[name] = true
+			wait = min(wait, left)
+		} else if patience > 0 {
+			delete(r.awaited, name)
+		}
+	}
+
+	if r.trust.IsQuorum(signers) || !r.trust.IsQuorum(expected) {
+		return 0
+	}
+	return wait
+}
