@@ -252,7 +252,8 @@ func TestOperationBatchLimits(t *testing.T) {
 		// An overlong line, or one line too many, fails the whole batch.
 		post([]byte(`"`+strings.Repeat("x", wire.MaxBatchLine)+`"`)).problem(t, registry.TooLarge)
 		post(bytes.Repeat([]byte("1\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
-		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch ||
+		post(bytes.Repeat([]byte("\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
+		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch ||
 			got[0].Status != 400 {
 			t.Errorf("largest batch: got %d results, want %d with status 400", len(got), wire.MaxBatch)
 		}

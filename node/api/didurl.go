@@ -24,17 +24,23 @@ func cutDIDURL(whole string) didURL {
 	return u
 }
 
-// check validates the syntax first, and then that the method is dcann.
-func (u didURL) check() *resolutionError {
+// check validates the syntax first, and then that the method is dcann. query is that of the request, which can have the DID URL's
+// parameters too.
+func (u didURL) check(query string) *resolutionError {
 	name, hasScheme := strings.CutPrefix(u.did, "did:")
 	method, specific, _ := strings.Cut(name, ":")
 	if !hasScheme || !isMethod(method) || !isMethodSpecificID(specific) {
 		return refused(wire.InvalidDID, quoted(u.did)+": expected did:<method>:<identifier>")
 	}
 
+	length := len(u.whole)
+	if query != "" {
+		length += len("?") + len(query)
+	}
+
 	const pchar = "-._~!$&'()*+,;=:@/"
 	switch {
-	case u.whole != u.did && len(u.whole) > wire.MaxDIDURL:
+	case length > len(u.did) && length > wire.MaxDIDURL:
 		return refused(wire.InvalidDIDURL, fmt.Sprintf("the DID URL is longer than %d bytes", wire.MaxDIDURL))
 	case !consistsOf(u.path, pchar), !consistsOf(u.query, pchar+"?"), !consistsOf(u.fragment, pchar+"?"):
 		return refused(wire.InvalidDIDURL,

@@ -842,7 +842,7 @@ paths:
         If the batch is rejected as a whole, its earlier lines may already have been applied. You can safely send them again.
       requestBody:
         required: true
-        description: At most 64 MiB in total, and 33 KiB per line. The schema describes a single line.
+        description: At most 64 MiB in total, and 33 KiB per line. Up to 10,000 empty lines are skipped. The schema describes a single line.
         content:
           application/x-ndjson:
             schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}

@@ -261,11 +261,12 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	return append(dst, '}', '\n')
 }
 
-// lineReader reads NDJSON. It limits the length of each line, and of the whole body.
+// lineReader reads NDJSON. It limits the length of each line, the number of empty lines, and the length of the whole body.
 type lineReader struct {
 	in     *bufio.Reader
 	left   int64 // how many more bytes the body may have
 	number int   // of the last line read
+	empty  int   // how many lines were empty
 }
 
 func newLineReader(body io.Reader) *lineReader {
@@ -295,6 +296,11 @@ func (l *lineReader) next() ([]byte, error) {
 		}
 		if err == io.EOF {
 			return nil, io.EOF
+		}
+
+		l.empty++
+		if l.empty > wire.MaxBatch {
+			return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d empty lines", wire.MaxBatch)
 		}
 	}
 }

@@ -118,7 +118,7 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	r.relativeRef = options.Get("relativeRef")
 	acceptErr := r.parseAccept(accept)
 
-	if rerr := u.check(); rerr != nil {
+	if rerr := u.check(query); rerr != nil {
 		return rerr
 	}
 	var err error

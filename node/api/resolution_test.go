@@ -215,6 +215,8 @@ func TestResolutionErrors(t *testing.T) {
 			"fragment of bad characters":   {id + "%23a%5C", wire.InvalidDIDURL},
 			"a path":                       {id + "/path", wire.DIDNotFound},
 			"too long":                     {id + "%3Fservice=" + strings.Repeat("a", 2048), wire.InvalidDIDURL},
+			"too long, with a query":       {id + "?service=" + strings.Repeat("a", 2049-len(id+"?service=")), wire.InvalidDIDURL},
+			"just short enough":            {id + "?service=" + strings.Repeat("a", 2048-len(id+"?service=")), wire.DIDNotFound},
 			"accept that we lack":          {id + "?accept=text/html", wire.RepresentationNotSupported},
 		} {
 			t.Log(name)
