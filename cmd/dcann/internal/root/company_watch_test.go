@@ -1,6 +1,7 @@
 package root
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -74,8 +76,9 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 	})
 }
 
-// dcann watch DID prints the same entries as a read of the whole journal, but fetches only those around the record's own.
-func TestWatchOfOneRecordSkipsTheJournal(t *testing.T) {
+// dcann watch DID prints the same entries as a read of the whole journal, but fetches only those around the record's own. That
+// names the records to the registry, so it is only for a few of them, and for a long journal.
+func TestWatchOfFewRecordsSkipsLongJournal(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
 	create := func() string {
@@ -88,22 +91,63 @@ func TestWatchOfOneRecordSkipsTheJournal(t *testing.T) {
 	p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", shop)
 	p.mustRun("--proof-wait", "0", "passport", "update", "--key", p.file("a.pem"), "--grant-key", p.file("grant.pem"), alice)
 	p.mustRun("prove", create())
+	cursor, _, _ := strings.Cut(lastLine(p.mustRun("watch", "--until-now")), " ")
+	_, last, _ := strings.Cut(cursor, ".")
 
-	var fromStart atomic.Bool
+	// While long is set, the proxy pretends that a million entries of other records follow.
+	const longSize = "1000000"
+	var long, fromStart, named atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(address)))
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == wire.PathEvents && !r.URL.Query().Has(wire.ParamAfter) {
+		after := r.URL.Query().Get(wire.ParamAfter)
+		switch {
+		case strings.Contains(r.URL.Path, "did:"):
+			named.Store(true)
+		case r.URL.Path == wire.PathEvents && after == "":
 			fromStart.Store(true)
+		case r.URL.Path == wire.PathEvents && strings.HasSuffix(after, ".999999"):
+			r.URL.RawQuery = strings.Replace(r.URL.RawQuery, ".999999", "."+last, 1)
+		case r.URL.Path == wire.PathCheckpoint && long.Load():
+			honest := httptest.NewRecorder()
+			forward.ServeHTTP(honest, r)
+			lines := strings.Split(honest.Body.String(), "\n")
+			lines[1] = longSize
+			w.Header().Set("Content-Type", honest.Header().Get("Content-Type"))
+			_, _ = io.WriteString(w, strings.Join(lines, "\n"))
+			return
 		}
 		forward.ServeHTTP(w, r)
 	}))
 	defer proxy.Close()
 
-	for id, count := range map[string]int{alice: 2, shop: 3, unregisteredID: 0} {
-		got := p.mustRun("watch", "--until-now", "--registry", proxy.URL, id)
-		want := p.mustRun("watch", "--until-now", "--after", "0", id)
-		if got != want || strings.Count(got, id) != count || fromStart.Load() {
-			t.Errorf("%s: read from the start: %t; got\n%s\nwant %d entries:\n%s", id, fromStart.Load(), got, count, want)
+	many := []string{alice}
+	for i := range byte(10) {
+		many = append(many, string(registry.NewID(registry.ID(alice).Country(), registry.OpIDOf([32]byte{i}))))
+	}
+	for _, c := range []struct {
+		args        []string
+		long, skips bool
+		entries     int
+	}{
+		{args: []string{alice}, long: true, skips: true, entries: 2},
+		{args: []string{shop}, long: true, skips: true, entries: 3},
+		{args: []string{unregisteredID}, long: true, skips: true},
+		{args: many[:10], long: true, skips: true, entries: 2},
+		{args: many, long: true, entries: 2},
+		{args: []string{alice}, entries: 2},
+	} {
+		long.Store(c.long)
+		fromStart.Store(false)
+		named.Store(false)
+		got := p.mustRun(append([]string{"watch", "--until-now", "--registry", proxy.URL}, c.args...)...)
+		if fromStart.Load() == c.skips || named.Load() != c.skips {
+			t.Errorf("%+v: read from the start: %t; named an identifier: %t", c, fromStart.Load(), named.Load())
+		}
+
+		named.Store(false)
+		want := p.mustRun(append([]string{"watch", "--until-now", "--registry", proxy.URL, "--after", "0"}, c.args...)...)
+		if got != want || strings.Count(got, c.args[0]) != c.entries || named.Load() {
+			t.Errorf("%+v: --after 0 named an identifier: %t; got\n%s\nwant\n%s", c, named.Load(), got, want)
 		}
 	}
 }

@@ -43,6 +43,9 @@ automatically. Passports appear under a key derived from their identifier. If yo
 only their entries are shown, by name. To resume later, pass the last cursor (the first column) to
 --after.
 
+With up to 10 identifiers and a journal of over 50,000 entries, the command sends the identifiers to
+the registry, so that it can skip to their entries. To keep them private, pass --after 0.
+
 A restore or a recovery can lose changes. If you have seen a lost change, a line on standard error
 gives a cursor. Discard all changes after that cursor; the changes that follow replace them. With
 -o json, the stream also contains {"forgetAfter":"CURSOR"}.

@@ -19,6 +19,13 @@ import (
 // shortGap is the number of entries that take about as long to read as another request.
 const shortGap = 1000
 
+// Locating costs two requests for each identifier, and tells the registry whom the user watches. So it is only for a few
+// identifiers, and for a journal that would take long to read. The help of dcann watch states both numbers.
+const (
+	maxLocated  = 10
+	longJournal = 50_000
+)
+
 // span is the journal's positions from first to last, with both ends.
 type span struct{ first, last uint64 }
 
@@ -26,9 +33,13 @@ type span struct{ first, last uint64 }
 var errUnlisted = errors.New("the record has moved")
 
 // readPast calls show with the published entries of the records, and with some others. It returns the cursor at which the
-// caller goes on. That is the start, if the entries cannot be located: for a passport that has moved or was erased, or without
-// a published log.
+// caller goes on. That is the start, if locating the entries is not worthwhile, or is impossible: for a passport that has moved or
+// was erased, or without a published log.
 func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
+	if len(ids) > maxLocated {
+		return wire.Cursor{}, nil
+	}
+
 	// The histories must have all entries before the checkpoint, whichever node responds.
 	reg, err := s.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
@@ -44,7 +55,7 @@ func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show f
 		return wire.Cursor{}, nil
 	}
 	spans, end, err := locate(ctx, reg, ids)
-	if err != nil {
+	if err != nil || end == 0 {
 		return wire.Cursor{}, nil // the whole journal has the same entries, and reading it reports a lasting failure
 	}
 
@@ -57,14 +68,15 @@ func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show f
 	return wire.Cursor{Epoch: about.Timeline.Epoch, Next: end}, nil
 }
 
-// locate returns the size of the published log, and spans that cover all entries of the records in it.
+// locate returns spans that cover all entries of the records before the position end. That is the size of the published log,
+// or 0 if the log is short.
 func locate(ctx context.Context, reg *client.Client, ids []registry.ID) (spans []span, end uint64, err error) {
 	signed, err := reg.Checkpoint(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
 	checkpoint, err := proof.ParseCheckpoint(signed)
-	if err != nil {
+	if err != nil || checkpoint.Size <= longJournal {
 		return nil, 0, err
 	}
 
