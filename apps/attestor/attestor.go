@@ -118,7 +118,8 @@ func (a *Attestor) NotReady() error { return a.state.Load().notReady }
 // Refresh verifies the attestor's own record, and fetches the identity provider's metadata if it is not yet known.
 func (a *Attestor) Refresh(ctx context.Context) {
 	next := *a.state.Load()
-	switch self := a.party(ctx, a.Signer.ID); {
+	self := resolver.Party(a.Resolver.Find(ctx, string(a.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
+	switch {
 	case self.Unproved != nil:
 		next.notReady = self.Unproved
 	case !self.ActiveAttestor() || self.Record.Domain == "":
@@ -156,11 +157,6 @@ func (a *Attestor) Run(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// party resolves a record, bypassing the cache unless the record's country is unreachable.
-func (a *Attestor) party(ctx context.Context, id registry.ID) grant.Party {
-	return resolver.Party(a.Resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true}))
 }
 
 func (a *Attestor) metadata(w http.ResponseWriter, _ *http.Request) {

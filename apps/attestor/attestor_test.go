@@ -359,3 +359,17 @@ func TestStoreFailureCountsAsServerError(t *testing.T) {
 		t.Errorf("%v, counted as %v, want an error that counts as server_error", err, s.result.Load())
 	}
 }
+
+func TestLoginRefusesKeyWhoseRemovalIsNotPublishedYet(t *testing.T) {
+	s := newFixture(t)
+	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
+	answer := query(s.finalRedirect(l.URL))
+
+	late := s.Lagging(true)
+	s.alice.Keys = slices.DeleteFunc(s.alice.Keys, func(k registry.Key) bool { return slices.Contains(k.Use, registry.UseAuth) })
+	s.alice.Update()
+	s.Fail(s.alice.ID, late)
+	if _, err := l.Finish(t.Context(), answer, s.alice.Auth); err == nil || !strings.Contains(err.Error(), "lists no auth key") {
+		t.Errorf("got %v, want a refusal of the key", err)
+	}
+}

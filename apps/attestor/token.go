@@ -198,7 +198,7 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 		return refuse("invalid_grant", "the login was begun for another passport")
 	}
 
-	holder := a.party(ctx, passport)
+	holder := resolver.Party(a.Resolver.Find(ctx, string(passport), resolver.Query{RecordOnly: true, Linearizable: true}))
 	if holder.Unproved != nil || holder.Moving {
 		return refuse(unavailable, "the passport cannot be verified with its registry now: try again later")
 	}

@@ -29,7 +29,9 @@ type SignIn struct {
 }
 
 // SignIn verifies the answer to a request with Ask.SignIn, and returns the passport that signed in. It resolves the holder's
-// record and the company's without the cache. If the request asks for a grant, SignIn also fetches that.
+// record and the company's without the cache. The holder's lookup is linearizable, so a key stops working as soon as the registry
+// has acknowledged its removal. While the registry cannot publish a change of the passport, the reason is
+// grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches that.
 //
 // SignIn keeps no state, so the caller must prevent replays: take the request from that browser's session, by its cookie,
 // and remove it from the session. Never look it up by a value in answer.
@@ -46,14 +48,15 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 	if err != nil {
 		return nil, err
 	}
-	key, err := signerOf(statement, c.freshParty(ctx, statement.Iss))
+	holder := resolver.Party(c.resolver.Find(ctx, string(statement.Iss), resolver.Query{RecordOnly: true, Linearizable: true}))
+	key, err := signerOf(statement, holder)
 	if err != nil {
 		return nil, err
 	}
 
 	// Check the request again, against the company's current record. It was valid when it was signed, so Invalid is reported
-	// as an expiry.
-	self := c.freshParty(ctx, c.by.ID)
+	// as an expiry. This lookup is not linearizable, or one unpublished change of the company would stop all its sign-ins.
+	self := resolver.Party(c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)
 	} else if err != nil {
@@ -67,10 +70,6 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 		}
 	}
 	return result, nil
-}
-
-func (c *Company) freshParty(ctx context.Context, id registry.ID) grant.Party {
-	return resolver.Party(c.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true}))
 }
 
 // readSignIn makes the checks that need no I/O.

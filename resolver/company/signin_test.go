@@ -2,6 +2,7 @@ package company_test
 
 import (
 	"errors"
+	"net/http"
 	"net/url"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/company"
 )
 
@@ -149,4 +151,32 @@ func TestSignInWithGrant(t *testing.T) {
 	// The shop has a new owner.
 	s.shop.Accredit(registry.OrgActive, 2)
 	s.wantReason(grant.EpochChanged, errOf(s.signIn(s.alice.Grant, linked)))
+}
+
+// A node proves a change only after its next checkpoint, which a witness can hold back.
+func TestSignInIncludesUnpublishedChangesOfThePassport(t *testing.T) {
+	s := newScene(t)
+	s.askToSignIn(grant.Ask{})
+	neverPublishes := func() http.HandlerFunc {
+		published := s.Lagging(false)
+		return func(w http.ResponseWriter, r *http.Request) {
+			if r.FormValue(wire.ParamSealed) == "true" {
+				gatetest.Down(w, r)
+				return
+			}
+			published(w, r)
+		}
+	}
+
+	s.Fail(s.shop.ID, neverPublishes())
+	s.noError(errOf(s.signIn(s.alice.Grant, nil)))
+
+	late, heldBack := s.Lagging(true), neverPublishes()
+	s.alice.Keys = s.alice.Keys[1:]
+	s.alice.Update()
+	s.Fail(s.shop.ID, nil)
+	s.Fail(s.alice.ID, heldBack)
+	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(s.alice.Grant, nil)))
+	s.Fail(s.alice.ID, late)
+	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 }

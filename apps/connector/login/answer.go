@@ -92,7 +92,9 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), resolver.Query{RecordOnly: true, Fresh: true}))
+	// Like the sign-in itself, this must see a key that was just added. If a change is published late, the earlier keys count.
+	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
+	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {
 		return false
 	}
