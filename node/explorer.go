@@ -11,7 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/node/explorer/apireference"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -30,6 +32,7 @@ func (n *Node) serveExplorer(s *session) {
 		Zone:        func() *federation.Zone { return nil },
 		Countries:   func() []registry.Country { return []registry.Country{n.Country()} },
 		OnlyCountry: n.Country,
+		Outdated:    func(id registry.ID, r *resolver.Result) bool { return isOutdated(s.store, id, r) },
 		Clients:     &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
 		Basis:       "this node itself, which offers no protection against its operator",
 	}
@@ -43,6 +46,27 @@ func (n *Node) serveExplorer(s *session) {
 	c.Resolver = s.explored
 	explorer.New(c).Mount(s.api)
 	apireference.Mount(s.api, apireference.Node)
+}
+
+// isOutdated implements explorer.Config.Outdated.
+func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
+	published := store.Log().Published()
+	if published == nil {
+		return false
+	}
+	proved := r.Proof
+	if own, ok := r.Proofs[id]; ok {
+		proved = own
+	}
+
+	if proved.Origin == published.Origin {
+		needed, err := store.Log().SizeFor(id, proof.Query{})
+		return err != nil || needed > uint64(proved.Size)
+	}
+
+	// The result is from another country, or from a log that a restore has ended.
+	view, err := store.Record(id)
+	return err == nil && view.Status != registry.Moved
 }
 
 // ownLog lets the explorer resolve against this node when there is no root zone. As a resolver.Trust, it trusts the

@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"context"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -22,7 +23,8 @@ func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Sub
 
 	// A passport's head stands for its whole history. An organisation also has statuses.
 	cached := r.fetcher.historyCache.get(merkle.RecordKey(string(of.ID)), country, reg.Signers)
-	if cached.Subject != nil && of.Kind == registry.Passport && cached.History().Lineage().Head == of.Head {
+	if cached.Subject != nil && of.Kind == registry.Passport && cached.History().Lineage().Head == of.Head &&
+		!r.mayBeErased(of, cached.History().Window()) {
 		return cached.Subject, nil
 	}
 
@@ -32,6 +34,16 @@ func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Sub
 		}
 	}
 	return r.answers.history(ctx, country, of.ID, reg)
+}
+
+// mayBeErased reports whether a passport could have been erased since a result was proved. It must first be deactivated for a
+// recovery window.
+func (r *Resolver) mayBeErased(of *Result, window time.Duration) bool {
+	activeAt := of.Proof.AsOf
+	if of.Status != registry.Active {
+		activeAt = of.Updated
+	}
+	return r.options.Now().Sub(activeAt.Millis().Time()) >= window
 }
 
 // history proves a record, and returns its history. An invalid bundle evicts the cached answer.

@@ -44,6 +44,10 @@ type Config struct {
 	// OnlyCountry returns the one country whose DID documents this server has. It is nil at a resolver, which has all.
 	OnlyCountry func() registry.Country
 
+	// Outdated reports whether this server has a change of a record that a result lacks. It is nil at a resolver, whose API
+	// shares the cache with the pages.
+	Outdated func(registry.ID, *resolver.Result) bool
+
 	// Basis names where Trust has its keys from without a root zone, as in "this resolver's trust file".
 	Basis string
 

@@ -32,8 +32,8 @@ type decision struct {
 	Time time.Time
 }
 
-// errOutdated means that an organisation's history and its cached record are of different versions.
-var errOutdated = errors.New("the organisation has changed since its record was fetched")
+// errOutdated means that a cached result does not fit the record's history: a passport was erased, or an organisation has changed.
+var errOutdated = errors.New("the record has changed since it was fetched")
 
 // historyOf returns the last operations of r whose numbers are below before, or the newest if that is no number.
 func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string) (*history, error) {
@@ -43,7 +43,7 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string)
 	}
 	replay := record.History()
 	if replay == nil {
-		return nil, errors.New("the record has just been erased")
+		return nil, errOutdated
 	}
 
 	var decisions map[uint64][]decision

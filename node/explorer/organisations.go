@@ -252,7 +252,7 @@ func (e visit) scan(ctx context.Context, node *client.Client, q wire.Organisatio
 // prove asks the registry again if the resolver's cache differs from what a node has said.
 func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
 	q := resolver.Query{RecordOnly: true, Miss: func(registry.Country) error { return e.spend(rowCost) }}
-	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
+	r, err := e.current(ctx, said.ID, q)
 	if err == nil && (r.Head != said.Head || !sameOrgStatus(r.Organisation, said.Organisation)) {
 		q.Fresh = true
 		return e.config.Resolver.Find(ctx, string(said.ID), q)

@@ -76,7 +76,7 @@ var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4
 // lookUp shows one record, or its absence, with what the proof says. before selects a page of its history. fresh
 // bypasses the resolver's cache.
 func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
-	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask, Fresh: fresh})
+	r, err := e.current(ctx, id, resolver.Query{Miss: e.ask, Fresh: fresh})
 	status := http.StatusOK
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
 		r = refusal.Result
@@ -90,6 +90,8 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	switch {
 	case errors.Is(err, errBusy):
 		return busy
+	case errors.Is(err, errUnpublished):
+		return unpublished
 	case err != nil && !known && e.config.Zone() != nil:
 		return message(http.StatusNotFound, "Country not in the network",
 			"The root zone does not list "+countryName(id.Country())+", so this identifier can't be verified.")
@@ -154,7 +156,7 @@ func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[reg
 		}
 		asked[s.Provider] = true
 		work.Go(func() (err error) {
-			found[i], err = e.config.Resolver.Find(ctx, string(s.Provider), resolver.Query{RecordOnly: true, Miss: e.ask})
+			found[i], err = e.current(ctx, s.Provider, resolver.Query{RecordOnly: true, Miss: e.ask})
 			return err
 		})
 	}

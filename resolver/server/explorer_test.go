@@ -147,3 +147,27 @@ func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 	skew.Store(int64(2 * resolver.DefaultRefresh))
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
+
+// The cached result is that of the deactivated passport, which could be erased at any moment.
+func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
+	r := rogue.New()
+	r.Skew = -registry.DefaultRecoveryWindow - time.Hour
+	for range 5 {
+		r.Update()
+	}
+	r.Deactivate()
+	r.Skew = 0
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Show(r.Seal())
+
+	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.Key(), node.URL)
+	s := rogue.Must(Open(Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}, slog.New(slog.DiscardHandler)))
+	defer s.Close()
+	route := "record?id=" + string(r.Alice)
+	expectPage(t, explore(s, route), "Operation 6:")
+
+	r.Erase()
+	node.Show(r.Seal())
+	expectPage(t, explore(s, route), "erased", "!Operation ")
+}

@@ -1,0 +1,39 @@
+package explorer
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file keeps a node's pages from contradicting its API. The API shows a write at once, but the resolver has a cache, and
+// gets the proof of a write only with the next checkpoint.
+
+var errUnpublished = errors.New("the record's last change cannot be proved yet")
+
+var unpublished = message(http.StatusServiceUnavailable, "Record has just changed",
+	"This record has changed, and the registry can't prove the change yet. Try again in a minute.")
+
+// current is Resolver.Find, with a result that has every change that this server has.
+func (e visit) current(ctx context.Context, id registry.ID, q resolver.Query) (*resolver.Result, error) {
+	r, err := e.config.Resolver.Find(ctx, string(id), q)
+	for !q.Linearizable && e.isOutdated(id, r, err) {
+		q.Linearizable = q.Fresh // wait for a checkpoint only if the published one is too old as well
+		q.Fresh = true
+		r, err = e.config.Resolver.Find(ctx, string(id), q)
+		if errors.Is(err, resolver.Stale) || errors.Is(err, resolver.Unreachable) {
+			return nil, errUnpublished
+		}
+	}
+	return r, err
+}
+
+func (e visit) isOutdated(id registry.ID, r *resolver.Result, err error) bool {
+	if refusal, ok := errors.AsType[*resolver.Error](err); ok {
+		r = refusal.Result
+	}
+	return r != nil && e.config.Outdated != nil && e.config.Outdated(id, r)
+}
