@@ -144,8 +144,8 @@ func (c *Cluster) WaitReady(ctx context.Context) error { return c.freshness.wait
 // Join makes a node a member, or gives a member another address. It may be called on any node.
 //
 // A new voter first catches up as a nonvoter, because a voter counts for the quorum. Join returns when the node
-// votes. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted later. A
-// replica, which only serves reads, never votes: Join returns as soon as it is a member.
+// votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted
+// later. A replica never votes, so Join returns as soon as it serves reads.
 func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, replica bool) error {
 	return c.changer.Join(ctx, p, replica)
 }

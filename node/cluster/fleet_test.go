@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -297,6 +298,17 @@ func (n *node) mustJoin(t testing.TB, p peerrpc.Peer, replica bool) {
 			t.Fatalf("join %s: %v", p.Name, err)
 		}
 		return err == nil
+	})
+}
+
+// mustAddReplica makes a replica a member through node n, without waiting until it serves.
+func (n *node) mustAddReplica(t testing.TB, name string) {
+	t.Helper()
+	testkit.Eventually(t, name+" is a member", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_ = n.Join(ctx, peerrpc.Peer{Name: name, Address: addressOf(name)}, true)
+		return startup.IsMember(n.data.Members(), name)
 	})
 }
 

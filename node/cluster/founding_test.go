@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -254,7 +255,9 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		f.createPassports("n1", 40)
 		r1.start()
 		// This fails if r1 has exited already.
-		_ = f.leader().Join(timeoutContext(t), peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_ = f.leader().Join(ctx, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "r1 exits", func() bool { return r1.err() != nil })
 		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
 			t.Errorf("r1 exited with %q, want it to say that the leader is of another history", err)

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -23,11 +25,17 @@ type freshness struct {
 	// Everything that the cluster acknowledged before asOf is in the state. nil: no such moment is known yet.
 	asOf atomic.Pointer[health.Instant]
 
-	// A follower learns from its leader: "at time T, the commit index was N". If it has not applied N yet, it keeps the pair as
-	// its target. Once it has applied targetIndex, asOf advances to targetAsOf.
-	mu          lifecycle.Mutex
-	targetAsOf  atomic.Pointer[health.Instant] // nil if there is no target; may be read without mu
-	targetIndex uint64
+	// The commit points that this node has heard of and not reached, or nil. It keeps an earlier one as its target, because a
+	// busy node may never reach the latest.
+	mu             lifecycle.Mutex
+	target, latest *commitPoint
+	behind         atomic.Bool // there is a target; may be read without mu
+}
+
+// commitPoint is what a follower learns from its leader: at this time, the commit index was at most this.
+type commitPoint struct {
+	asOf  health.Instant
+	index uint64
 }
 
 // staleness returns the age of the state.
@@ -54,7 +62,10 @@ func (f *freshness) checkBounded() error {
 	}
 
 	detail := fmt.Sprintf("this node has not heard from a leader yet: bounded reads need data at most %s old", MaxContactAge)
-	if known {
+	switch {
+	case !known && f.behind.Load():
+		detail = fmt.Sprintf("this node is still catching up: bounded reads need data at most %s old", MaxContactAge)
+	case known:
 		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old",
 			age.Round(100*time.Millisecond), MaxContactAge)
 	}
@@ -96,46 +107,40 @@ func (f *freshness) advance(t health.Instant) {
 // recordCommit records that everything acknowledged before t has an index of at most commit. applied is this node's applied
 // index.
 func (f *freshness) recordCommit(t health.Instant, commit, applied uint64) {
-	f.recordApplied(applied)
-	if commit <= applied {
-		f.advance(t)
-		return
-	}
-
-	// Keep an existing target. If every call replaced it, a busy node would never reach one.
 	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.targetAsOf.Load() == nil {
-		f.targetAsOf.Store(&t)
-		f.targetIndex = commit
-	}
+	f.latest = &commitPoint{t, commit}
+	f.mu.Unlock()
+	f.recordApplied(applied)
 }
 
-// recordApplied advances asOf if this node has reached the target.
+// recordApplied advances asOf to the newest commit point that this node has reached.
 func (f *freshness) recordApplied(applied uint64) {
 	f.mu.Lock()
-	asOf := f.targetAsOf.Load()
-	reached := asOf != nil && f.targetIndex <= applied
-	if reached {
-		f.targetAsOf.Store(nil)
-	}
-	f.mu.Unlock()
+	defer f.mu.Unlock()
 
-	if reached {
-		f.advance(*asOf)
+	if f.latest != nil && f.latest.index <= applied {
+		f.advance(f.latest.asOf)
+		f.latest = nil
 	}
+	if f.target != nil && f.target.index <= applied {
+		f.advance(f.target.asOf)
+		f.target = nil
+	}
+	f.target = cmp.Or(f.target, f.latest)
+	f.behind.Store(f.target != nil)
 }
 
-// Fault implements health.Check. It fails if this node has not applied an entry that was committed over MaxContactAge ago.
+// Fault implements health.Check. It fails while this node refuses bounded reads and has committed entries left to apply.
 func (f *freshness) Fault() error {
-	now := f.clocks.Monotonic()
-	asOf := f.targetAsOf.Load()
-	if asOf == nil {
+	if !f.behind.Load() {
 		return nil
 	}
 
-	if behind := now - asOf.Monotonic; behind > MaxContactAge {
-		return fmt.Errorf("this node lacks entries that were committed %s ago", behind.Round(time.Second))
+	switch age, known := f.staleness(); {
+	case !known:
+		return errors.New("this node is still catching up after its start")
+	case age > MaxContactAge:
+		return fmt.Errorf("this node is catching up, and its data may be %s old", age.Round(time.Second))
 	}
 	return nil
 }

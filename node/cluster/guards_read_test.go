@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -156,7 +155,7 @@ func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
 func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, n1, _ := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
-		f.leader("n1").mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		f.leader("n1").mustAddReplica(t, "r1")
 		ctx, cancel := context.WithTimeout(t.Context(), stuckFor)
 		defer cancel()
 		err := n1.Remove(ctx, "r1")

@@ -131,6 +131,7 @@ func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview)
 	node.Last = r.Last
 	node.LastTerm = r.LastTerm
 	node.Lag = overview.Commit - min(r.Applied, overview.Commit)
+	node.Stale = r.Stale
 
 	node.ClockOffset = r.ClockAhead.Milliseconds()
 	node.ClockDoubt = r.ClockWarning

@@ -106,6 +106,8 @@ func (f *follower) ownReport() report.Report {
 		KeepFrom:          f.retention.Own(),
 
 		RefusesSnapshot: f.health.Storage.SnapshotRefusal() != nil,
+		Stale:           f.freshness.checkBounded() != nil,
+		OnlyBehind:      assessment.OnlyBehind,
 	}
 }
 

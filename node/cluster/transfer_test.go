@@ -49,7 +49,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 
 	replica := p.add("r1", true)
 	replica.start()
-	leader.mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
+	leader.mustAddReplica(t, "r1")
 	testkit.Eventually(t, "r1 waits for the rest of a snapshot", func() bool {
 		return replica.node() != nil && replica.node().machine.AwaitsSender()
 	})

@@ -82,7 +82,7 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 		})
 
 		leader := f.waitSettled()
-		leader.mustJoin(t, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, true)
+		leader.mustAddReplica(t, "n4")
 		n4 := f.add("n4", true)
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })

@@ -130,6 +130,8 @@ type NodeStatus struct {
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
 
+	Stale bool `json:"stale,omitzero"` // it refuses lookups, because its data may be too old
+
 	// Fitness is the worst grade among the member's Overview.HealthFaults, or Fit if it has none.
 	Fitness Fitness `json:"fitness,omitempty"`
 

@@ -20,12 +20,15 @@ type Result struct {
 	grade   wire.Fitness // the node's grade if the check fails
 	err     error        // nil if the check passes
 	lingers bool         // after a failure has ended, the node stays impaired for recoveryPeriod
+	backlog bool         // the check is Monitor.Backlog
 }
 
 // Assessment is the health of a node. It has at most one fault for each ability.
 type Assessment struct {
 	Active     Faults
 	Recovering Faults // ended less than recoveryPeriod ago
+
+	OnlyBehind bool // the store has a fault, and of its checks only that of the backlog fails
 }
 
 // All returns the active faults, followed by the ones that have just ended.
@@ -46,6 +49,9 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 	for _, r := range firstFailures(results) {
 		a.Active = append(a.Active, NewFault(r.Ability, r.grade, r.err.Error()))
 	}
+
+	storeFailures := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Ability != wire.AbilityStore || r.err == nil })
+	a.OnlyBehind = len(storeFailures) == 1 && storeFailures[0].backlog
 
 	for _, r := range results {
 		failure, ok := past[r.Ability]

@@ -71,7 +71,7 @@ func (m *Monitor) Results() []Result {
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Replication.Fault(), lingers: true},
 		{Ability: wire.AbilityClock, grade: wire.Unable, err: m.Clocks.Fault()},
 		{Ability: wire.AbilityStore, grade: wire.Unable, err: m.Storage.checkWritable(), lingers: true},
-		{Ability: wire.AbilityStore, grade: wire.Unable, err: m.Backlog.Fault()},
+		{Ability: wire.AbilityStore, grade: wire.Unable, err: m.Backlog.Fault(), backlog: true},
 		{Ability: wire.AbilityStore, grade: wire.Impaired, err: m.Storage.checkSpeed(), lingers: true},
 		{Ability: wire.AbilitySign, grade: wire.Impaired, err: m.Signer.Fault(), lingers: true},
 		{Ability: wire.AbilityPublish, grade: wire.Impaired, err: m.Witnesses.Fault(), lingers: true},

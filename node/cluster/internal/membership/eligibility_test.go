@@ -51,6 +51,8 @@ func TestFindBlocker(t *testing.T) {
 		{"a fault of its own", wrongKey, slow, wire.AbilitySign},
 		{"a fault that the leader shares", slow, slow, ""},
 		{"a fault of the leader alone", plain, slow, ""},
+		{"a slow disk", slow, plain, wire.AbilityStore},
+		{"entries left to apply", report.Report{Faults: slow.Faults, OnlyBehind: true}, plain, ""},
 	} {
 		if blocker, found := findBlocker(tt.member, tt.leader); blocker.Ability != tt.want || found != (tt.want != "") {
 			t.Errorf("%s: %+v, found %t, want %q", tt.name, blocker, found, tt.want)

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Join adds a node as a nonvoter, or changes a member's address. Join then waits until the autopilot has promoted the node to
-// voter, unless it is a replica, which only serves reads and never votes.
+// Join adds a node as a nonvoter, or changes a member's address. Join then waits until the node serves reads, and until the
+// autopilot has promoted it to voter, unless it is a replica, which never votes.
 func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) error {
 	if err := peer.Validate(); err != nil {
 		return registry.Errorf(registry.Invalid, "%s", err.Error())
@@ -31,15 +31,12 @@ func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) err
 	if err := c.send(ctx, request); err != nil {
 		return err
 	}
-	if replica {
-		return nil
-	}
 
 	// Catch up with the leader first, or this node may still see the old configuration.
 	if err := c.Reads.ReadIndex(ctx); err != nil {
 		return err
 	}
-	return c.awaitPromotion(ctx, peer.Name)
+	return c.awaitJoined(ctx, peer.Name, replica)
 }
 
 // checkConfiguredAddress refuses an address that differs from the one in this node's settings. The settings take precedence over

@@ -51,6 +51,9 @@ type Report struct {
 
 	// RefusesSnapshot says that the node cannot catch up, for lack of disk space. Faults has the details.
 	RefusesSnapshot bool `cbor:"22,keyasint,omitempty"`
+
+	Stale      bool `cbor:"23,keyasint,omitempty"` // it refuses bounded reads, because its state may be too old
+	OnlyBehind bool `cbor:"24,keyasint,omitempty"` // its store's fault is only that it has committed entries left to apply
 }
 
 // Received is a Report as the leader received it.

@@ -23,16 +23,16 @@ func newClusterJoinCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "join --config FILE NAME=HOST:PORT",
 		Short: "add a running node to the cluster",
-		Long: `Adds a started node to the cluster. The node votes only after it has caught up, so a join never
-endangers quorum. The command returns when the node votes or, for a replica, when it is a member. If
-you interrupt it, the node keeps catching up, and you can rerun it.
+		Long: `Adds a started node to the cluster. The node votes only after it has stored the log, so a join never
+endangers quorum. The command shows its progress, and returns when the node serves lookups and, unless
+it is a replica, votes. If you interrupt it, the node keeps catching up, and you can rerun it.
 
 --config or --admin selects an existing member. HOST:PORT is where the members reach the new node
 (its node-address or node-listen). For a founding node, it must match the address in all nodes'
 settings.
 
-If the node is already a member, the command only waits until it votes. After a node has lost its
-data, wait this way before you touch another node.
+If the node is already a member, the command only waits for that. After a node has lost its data,
+wait this way before you touch another node.
 
 The command fails, and says what is missing, if the node lacks something that the voters have and a
 leader needs, such as the checkpoint key. The node gets no vote until then.`,
@@ -88,9 +88,9 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 			continue
 		}
 		for _, n := range o.Nodes {
-			if n.Name == name && !n.Voter && n.Lacks.Reason == "" {
-				op.app.Say("node %s has joined the cluster and has applied %d of %d log entries. "+
-					"It will vote when it has caught up, even if you stop this command", name, n.Applied, o.Commit)
+			if n.Name == name && n.Lacks.Reason == "" {
+				op.app.Say("node %s is catching up, and has applied %d of %d log entries. "+
+					"It continues even if you stop this command", name, n.Applied, o.Commit)
 			}
 		}
 	}

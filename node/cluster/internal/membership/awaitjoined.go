@@ -1,6 +1,7 @@
 package membership
 
-// This file has the last step of a join. The new member starts as a nonvoter, and Join waits until the leader has promoted it.
+// This file has the last step of a join. The new member starts as a nonvoter, and Join waits until the leader has promoted it,
+// and until it serves reads. It can vote once it has stored the log, but serves only once it has applied it.
 // The leader holds a promotion back while the member has a blocker: a fault or a missing setting that would keep it from leading.
 // The API's type for a fault is wire.HealthFault.
 
@@ -32,9 +33,9 @@ const (
 	faultTimeout = 15 * time.Second
 )
 
-// awaitPromotion waits until a member votes. It gives up if the member is removed, stops answering, or has a lasting problem
-// that keeps the leader from promoting it.
-func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
+// awaitJoined waits until a member serves reads and, unless it is a replica, votes. It gives up if the member is removed, stops
+// answering, or has a lasting problem that keeps the leader from promoting it.
+func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) error {
 	// The watcher cancels ctx if the member answers no ping for JoinSilenceTimeout.
 	ctx, watcher := silence.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
 		if name == c.Name {
@@ -44,16 +45,12 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 	})
 	defer watcher.Stop()
 
-	wasMember := false
-	lastAsked := time.Now()     // when the leader was last asked about the member
+	wasMember, votes := false, false
 	lastUnblocked := time.Now() // when the leader last named no problem
 	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
 		members := c.Data.Members() // committed, unlike Raft.Members
-		if slices.Contains(startup.VotersAmong(members), name) {
-			return nil
-		}
-
+		votes = slices.Contains(startup.VotersAmong(members), name)
 		isMember := startup.IsMember(members, name)
 		if wasMember && !isMember {
 			return registry.Errorf(registry.Conflict, "the join did not finish: "+
@@ -61,52 +58,62 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 		}
 		wasMember = isMember
 
-		if time.Since(lastAsked) >= report.Interval {
-			lastAsked = time.Now()
-			blocker := c.askForBlocker(ctx, name)
-			if ctx.Err() != nil {
-				break
-			}
+		status := c.askForStatus(ctx, name)
+		if (votes || replica) && servesReads(status) {
+			return nil
+		}
+		if ctx.Err() != nil {
+			break
+		}
 
-			lastBlocker = blocker
-			if blocker.Reason == "" {
-				lastUnblocked = time.Now()
-			} else if err := checkBlocker(name, blocker, time.Since(lastUnblocked)); err != nil {
-				return err
-			}
+		lastBlocker = status.Lacks
+		if replica && lastBlocker.Reason != "" {
+			return peerrpc.Unavailable("node %s is a member, and cannot catch up: %s", name, lastBlocker.Reason)
+		}
+		if lastBlocker.Reason == "" {
+			lastUnblocked = time.Now()
+		} else if err := checkBlocker(name, lastBlocker, time.Since(lastUnblocked)); err != nil {
+			return err
 		}
 
 		select {
-		case <-time.After(lifecycle.LeaderPollInterval):
+		case <-time.After(report.Interval):
 		case <-ctx.Done():
 		case <-c.Life.Closing():
 			return lifecycle.ErrClosing
 		}
 	}
 
+	role := "a member without a vote"
+	if votes {
+		role = "a member that votes"
+	}
 	if cause := context.Cause(ctx); silence.Is(cause) {
-		return peerrpc.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again",
-			name, cause)
+		return peerrpc.Unavailable("node %s is %s, and has been %v: start it, and type this command again", name, role, cause)
 	}
 	if lastBlocker.Reason != "" {
 		return blockedError(registry.Unavailable, name, lastBlocker)
 	}
-	return peerrpc.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; "+
-		"see dcann cluster status --config FILE", name)
+	return peerrpc.Unavailable("node %s is %s, and has not caught up yet. It continues by itself: "+
+		"see dcann cluster status --config FILE", name, role)
 }
 
-// askForBlocker asks the leader what keeps it from promoting a member. The result is zero if nothing does, or if the leader
-// does not answer.
-func (c *Changer) askForBlocker(ctx context.Context, name string) wire.HealthFault {
+// askForStatus asks the leader about a member. If the leader does not answer, the result has no report of another node.
+func (c *Changer) askForStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()
 
 	for _, node := range c.Overview(ctx).Nodes {
 		if node.Name == name {
-			return node.Lacks
+			return node
 		}
 	}
-	return wire.HealthFault{}
+	return wire.NodeStatus{}
+}
+
+// servesReads reports whether a member has lately told the leader that its state is recent enough for bounded reads.
+func servesReads(status wire.NodeStatus) bool {
+	return status.Heard != nil && *status.Heard <= MaxSilence.Milliseconds() && !status.Stale
 }
 
 // checkBlocker returns Join's error if the blocker has lasted too long, or nil if waiting may still help.
