@@ -4,9 +4,7 @@
 gotestsum_version=v1.13.0
 staticcheck_version=v0.8.2
 actionlint_version=1.7.12
-node_version=22.22.3
-node_oldest_version=20.20.2
-node_newest_version=26.10.0
+node_version=26.10.0
 seaweedfs_version=4.18
 minio_version=2025.01.20.14.49.07
 kubernetes_version=1.34.3
@@ -60,28 +58,14 @@ need_go() {
   [[ $installed = *": $(go env GOVERSION)"$'\n'*$'\t'"${1#*@}"$'\t'* ]] || GOBIN=$cache/bin go install "$1"
 }
 
-# Other people's programs need Node.js 22, whatever the machine has. npm's package `node` is the second choice.
+# need_node keeps the machine's Node.js if its major version is at least that of node_version.
 need_node() {
-  need npm=npm
-  [ "$(node --version)" != "v$node_version" ] || return 0
-  if ! from_conda node "nodejs=$node_version"; then
-    npm install --prefix "$cache/npm" --no-save --no-audit --no-fund --loglevel=error "node@$node_version"
-    ln -sf "$cache/npm/node_modules/.bin/node" "$cache/bin/"
-  fi
+  local found
+  found=$(node --print 'parseInt(process.versions.node)' 2>/dev/null) || found=0
+  [ "$found" -lt "${node_version%%.*}" ] || return 0
+  { from_conda node "nodejs=$node_version" && from_conda npm "nodejs=$node_version"; } ||
+    fail "install micromamba, or put Node.js ${node_version%%.*} on PATH"
   hash -r
-  # Debian's npm may work only with Debian's node.
-  npm --version >/dev/null 2>&1 || ln -sf "$cache/nodejs-$node_version/bin/npm" "$cache/bin/"
-  hash -r
-}
-
-# need_other_node COMMAND VERSION puts another release of Node.js on PATH, under that name.
-need_other_node() {
-  local prefix=$cache/nodejs-$2
-  [ "$("$1" --version 2>/dev/null)" != "v$2" ] || return 0
-  command -v micromamba >/dev/null || fail "install micromamba, or put Node.js $2 on PATH as $1"
-  rm -rf "$prefix"
-  micromamba create -q -y -p "$prefix" -c conda-forge "nodejs=$2"
-  ln -sf "$prefix/bin/node" "$cache/bin/$1"
 }
 
 # need_modules DIR installs the npm packages of a directory, unless they are those of its lock file.
@@ -172,8 +156,6 @@ tools_of() {
       [ "$form" = whole ] || return 0
       need /usr/lib/python3/dist-packages/jwcrypto=python3-jwcrypto ruby=ruby /usr/share/doc/ruby-jwt=ruby-jwt \
         /usr/share/perl5/Crypt/JWT.pm=libcrypt-jwt-perl chromium-headless-shell=chromium-headless-shell tinyproxy=tinyproxy-bin
-      need_other_node node-oldest "$node_oldest_version"
-      need_other_node node-newest "$node_newest_version"
       need_networks
       need_modules scripts/e2e/browser
       ;;

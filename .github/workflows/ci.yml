@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 360
     # The suites need root on Debian, and create namespaces, mounts and loop devices.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
       volumes:
         - /tmp # the container's own files are on overlayfs, where the container engines of the tests cannot keep their layers

@@ -27,7 +27,7 @@ jobs:
       # go.mod names the oldest Go that works, whose standard library lacks later fixes.
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           check-latest: true
 
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...

@@ -17,7 +17,7 @@ import (
 // scratchModule is the tree on which the tests run .ci/run quick. top imports mid, which imports low. Only a test of
 // tester imports low, and user imports tester.
 var scratchModule = map[string]string{
-	"go.mod":                    "module example.com/m\n\ngo 1.26\n",
+	"go.mod":                    "module example.com/m\n\ngo 1.27\n",
 	"docs/page.md":              "",
 	"docs/table.md":             "",
 	"scripts/repocheck/doc.go":  "package repocheck\n",

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -148,20 +147,4 @@ func TestPythonLibrary(t *testing.T) {
 	cmd := exec.Command("/usr/bin/python3", "-B", "-m", "unittest")
 	cmd.Dir = "registry/client/python"
 	proc.Output(t, cmd)
-}
-
-// The suite javascript runs the same tests on the release of Node.js that the other suites use.
-func TestNodeLibraryOnOldestAndNewestNode(t *testing.T) {
-	t.Parallel()
-	files, err := filepath.Glob("registry/client/js/test/company*.mjs")
-	check(t, err)
-
-	for _, node := range []string{"node-oldest", "node-newest"} {
-		t.Run(node, func(t *testing.T) {
-			args := append([]string{"--test", "--test-concurrency=1", "--test-reporter=tap"}, files...)
-			if printed := proc.Output(t, exec.Command(testkit.Tool(t, node), args...)); strings.Contains(printed, "# pass 0\n") {
-				t.Errorf("no test has run:\n%s", printed)
-			}
-		})
-	}
 }
