@@ -360,6 +360,7 @@ async function entriesOf(table, guess, origin, tally) {
     const shopCurrency = readCurrency(cellOf(row, shopPairing?.shop))
     const entry = {
       row: row.line,
+      cells: row.cells,
       date,
       valueDate: cell('valueDate'),
       written,

@@ -219,12 +219,18 @@ export function leftOutTest(table, columns) {
     if (isDated && table.isPending) return 'pending'
     if (isDated && !hasBalanceLabel) return
 
-    const hasAmount = amountOf(row, columns, {}).amount !== undefined
+    const { amount, written } = amountOf(row, columns, {})
+    const hasAmount = amount !== undefined
     if (hasBalanceLabel) return isDated && hasAmount ? 'balance_label' : 'no_transaction'
 
     const label = /^\d/.test(date) ? '' : (cells.find(Boolean) ?? '')
 
     // A footer or a repeated header has no amount. A row with an amount is reported, unless it calls itself a total.
-    if (totalLabel.test(label) || (!hasAmount && label && !cells.some(isDate))) return 'no_transaction'
+    if (totalLabel.test(label)) return 'no_transaction'
+    if (hasAmount || cells.some(isDate)) return
+
+    // A title may begin with a digit too, as a card's number does.
+    const hasNoMoney = !written && !cells.some((cell, i) => i !== columns.date && splitAmount(cell))
+    if (label || hasNoMoney) return 'no_transaction'
   }
 }

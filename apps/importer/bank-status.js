@@ -2,10 +2,10 @@
 import { readCurrency } from './amounts.js'
 import { isPartyOrTextHeading, isUnwanted } from './bank-columns.js'
 import { cellOf, isBlank, wordId } from './bank-rows.js'
-import { columnNames, directionOf, isUnbooked, paymentType, readStatus } from './bank-words.js'
+import { columnNames, directionOf, isUnbooked, paymentType, readStatus, saysFailed } from './bank-words.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
-import { most } from './lists.js'
+import { addToGroup, most } from './lists.js'
 
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
@@ -101,7 +101,22 @@ export function unknownStatuses({ header }, rows, { status }) {
 }
 
 /**
- * The words in unused columns that may be a status.
+ * Asks about the cells of a column that say that a payment has failed, whatever else the column has.
+ * @param {Row[]} rows
+ * @param {number} column
+ */
+function failureQuestions(rows, column) {
+  /** @type {Groups} */
+  const groups = new Map()
+  for (const row of rows) {
+    const word = cellOf(row, column)
+    if (/^\D{4,20}$/.test(word)) addToGroup(groups, word, row)
+  }
+  return [...groups].filter(([word]) => saysFailed(word)).map(([word, wordRows]) => statusQuestion(word, wordRows))
+}
+
+/**
+ * The words in texts and unused columns that may be a status.
  * @param {Table} table
  * @param {Row[]} rows
  * @param {Columns} columns
@@ -110,11 +125,13 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
   // A known bank's layout needs no guessing.
   if (bank) return []
 
-  const usedColumns = Object.values({ ...columns, text: words?.text?.[0] ?? columns.text })
+  const usedColumns = Object.values({ ...columns, text: undefined })
+  const textColumn = words?.text?.[0] ?? columns.text
   const hasStatus = columnNames.status.test(plainName(header[columns.status ?? -1] ?? ''))
 
   return header.flatMap((title, column) => {
     if (usedColumns.includes(column)) return []
+    if (column === textColumn && column === columns.text) return failureQuestions(rows, column)
 
     const name = plainName(title)
     const hasStatusHeading = columnNames.statusPart.test(name)
@@ -122,9 +139,10 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
       !hasStatusHeading && (isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name))
     const groups = [...groupByWord(rows, column)].filter(([word]) => isFilled(word))
     const mayBeStatus = looksLikeStatus(rows, column) || (hasStatusHeading && !groups.some(([word]) => isDate(word)))
-    if (hasOtherRole || hasStatus || !mayBeStatus) {
-      // This is probably not the status column, so ask only about words known to mean pending or cancelled.
-      return groups.filter(([word]) => isUnbooked(word)).map(([word, wordRows]) => statusQuestion(word, wordRows))
+    if (column === textColumn || hasOtherRole || hasStatus || !mayBeStatus) {
+      // This is probably not the status column, so ask only about words known to mean pending or failed.
+      const pending = groups.filter(([word]) => readStatus(word) === 'pending')
+      return [...pending.map(([word, wordRows]) => statusQuestion(word, wordRows)), ...failureQuestions(rows, column)]
     }
 
     // One known word among unknown ones may be a category, such as "Reservations".

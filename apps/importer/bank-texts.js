@@ -6,7 +6,7 @@
 import { filledCells, isHeadingOf, isUnwanted, sampleSize } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
-import { columnNames, kindWord } from './bank-words.js'
+import { columnNames, kindWord, readStatus } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
 import { most } from './lists.js'
 import { withoutNumbers } from './words.js'
@@ -19,6 +19,9 @@ import { withoutNumbers } from './words.js'
 
 /** @param {string} name a heading, as plainName gives it */
 const isTextHeading = (name = '') => !isUnwanted(name) && (isHeadingOf('text', name) || columnNames.text.test(name))
+
+/** @param {string} name a heading, as plainName gives it */
+const isPrivate = (name) => isUnwanted(name) || columnNames.holder.test(name) || columnNames.contact.test(name)
 
 /**
  * Whether a cell has only a long number, such as an IBAN. That tells the holder nothing about a payment.
@@ -50,9 +53,7 @@ export function wordColumns(table, columns, tally) {
   const samples = names.map((_, i) => filledCells(rows, i))
   const distinctCounts = samples.map((cells) => (most(cells, isAccountNumber) ? 0 : new Set(cells).size))
   const unused = [...names.keys()].filter((i) => {
-    const isUsed = Object.values(columns).includes(i)
-    const isPrivate = isUnwanted(names[i]) || columnNames.holder.test(names[i]) || columnNames.contact.test(names[i])
-    if (isUsed || isPrivate) return false
+    if (Object.values(columns).includes(i) || isPrivate(names[i])) return false
     return samples[i].filter(hasWords).length * 2 >= samples[i].length
   })
 
@@ -177,24 +178,26 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
     .filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
     .sort((a, b) => distinctCounts[b] - distinctCounts[a])
   const candidates = [...named, ...unnamed]
-  if (text === undefined) return hasParty ? undefined : candidates.slice(0, 1)
+  if (text === undefined && hasParty) return named.length > 0 ? named : undefined
+
+  /** @param {number} i */
+  const isMostlyFilled = (i) => most(rows.slice(0, sampleSize), (row) => cellOf(row, i))
+  const firstChoice = candidates.find(isMostlyFilled)
+  if (text === undefined) return firstChoice === undefined ? candidates.slice(0, 1) : [firstChoice]
 
   // Without a known name, the guess is the column with the most letters. That can be a status, or one of the parties.
   const isParty = hasParty && (columnNames.payer.test(names[text]) || columnNames.payee.test(names[text]))
   if (!isTextHeading(names[text]) && isParty) return named
 
-  if (
-    !isTextHeading(names[text]) &&
-    looksLikeStatus(rows, text) &&
-    distinctCounts[candidates[0]] >= distinctCounts[text]
-  ) {
-    return [candidates[0]]
+  const mayBeStatus = !isTextHeading(names[text]) && looksLikeStatus(rows, text)
+  if (mayBeStatus && firstChoice !== undefined && distinctCounts[firstChoice] >= distinctCounts[text]) {
+    return [firstChoice]
   }
 
   // An empty or constant text column gives way to a more varied one.
   const filledCount = filledCells(rows, text).length
-  const isMostlyFilled = filledCount * 2 > Math.min(rows.length, sampleSize)
-  const isConstant = distinctCounts[text] === 1 && filledCount > 1 && isMostlyFilled
+  const isFilled = filledCount * 2 > Math.min(rows.length, sampleSize)
+  const isConstant = distinctCounts[text] === 1 && filledCount > 1 && isFilled
   const betterColumn =
     isConstant || distinctCounts[text] === 0
       ? candidates.find((i) => distinctCounts[i] > distinctCounts[text])
@@ -202,7 +205,7 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
   if (betterColumn !== undefined) return [betterColumn, text]
 
   // Where rows run on beyond the header, wordReader joins the columns.
-  const mayBeKind = isMostlyFilled && !rows.some((row) => overflows(row, names.length))
+  const mayBeKind = isFilled && !rows.some((row) => overflows(row, names.length))
   const specificColumn = mayBeKind
     ? candidates.find((i) => isMoreSpecific({ names, rows, distinctCounts, unused }, i, text))
     : undefined
@@ -243,6 +246,26 @@ function isMoreSpecific({ names, rows, distinctCounts }, column, text) {
 }
 
 /**
+ * Returns the columns that may describe a row whose name and text are empty, those with the most texts first. A column
+ * of parties is none, since it may name the holder.
+ * @param {Table} table
+ * @param {Columns} columns
+ */
+function spareColumns({ header, rows, words, bank }, columns) {
+  if (!words || bank) return []
+
+  const used = Object.values({ ...columns, text: undefined })
+  const otherRoles = [columnNames.payer, columnNames.payee, columnNames.category, columnNames.statusPart]
+  /** @param {string} name */
+  const mayDescribe = (name) =>
+    !isPrivate(name) && (isTextHeading(name) || !otherRoles.some((pattern) => pattern.test(name)))
+  const textCounts = header.map((_, i) => new Set(filledCells(rows, i)).size)
+  return [...header.keys()]
+    .filter((i) => !used.includes(i) && mayDescribe(plainName(header[i])))
+    .sort((a, b) => textCounts[b] - textCounts[a])
+}
+
+/**
  * Returns a function that gives the words of a row's record.
  * @param {Table} table
  * @param {Columns} columns
@@ -252,6 +275,7 @@ export function wordReader(table, columns) {
   const { header, words } = table
   const names = header.map(plainName)
   const holderOf = holderReader(table)
+  const spares = spareColumns(table, columns)
 
   // Cells beyond the header continue its last column.
   const lastColumn = header.findLastIndex(Boolean)
@@ -290,6 +314,8 @@ export function wordReader(table, columns) {
       text = [...pieces].join(' ')
     }
 
-    return { payee: partyOf(row, words?.name, columns.name ?? columns.payer), payer, text }
+    const hasText = text ?? cellOf(row, columns.text)
+    const spare = hasText ? undefined : spares.map((i) => cellOf(row, i)).find((c) => hasWords(c) && !readStatus(c))
+    return { payee: partyOf(row, words?.name, columns.name ?? columns.payer), payer, text, spare }
   }
 }

@@ -57,6 +57,14 @@ export function readStatus(text) {
 /** @param {string} word */
 export const isUnbooked = (word) => readStatus(word) === 'pending' || readStatus(word) === 'cancelled'
 
+const unpaidWords = oneOf('bounced|dishonou?red|unpaid|not paid|void(ed)?|geplatzt|impayee?|impagad[oa]|insoluto')
+
+/**
+ * Whether a cell says only that a payment has failed. The bank may have booked it even so, and reversed it later.
+ * @param {string} text
+ */
+export const saysFailed = (text) => readStatus(text) === 'cancelled' || unpaidWords.test(plainName(text))
+
 const debitWords = oneOf(
   'belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing',
 )

@@ -6,17 +6,20 @@ import { isNonZero, moneyText, readCurrency, valueOf } from './amounts.js'
 import { fromCents } from './bank-cents.js'
 import { inferDateOrder, isDate, readDate } from './dates.js'
 import { most } from './lists.js'
+import { settleSharedDays } from './shared-day.js'
 import { digest } from './tally.js'
 import { withoutNumbers } from './words.js'
 
 /** @import { Amount } from './amounts.js' */
 /** @import { Bank } from './banks.js' */
 /** @import { Answers } from './index.js' */
+/** @import { Payment } from './shared-day.js' */
 /** @import { Tally } from './tally.js' */
 
 /**
  * @typedef {object} Entry A booked transaction, as the file has it.
  * @property {number} row
+ * @property {string[]} [cells] of a table's row
  * @property {string} date
  * @property {string} [valueDate]
  * @property {string} written the amount as the file writes it
@@ -32,8 +35,8 @@ import { withoutNumbers } from './words.js'
  * @property {string} [reference] the bank's own id of the transaction
  * @property {boolean} [out] whether money leaves, where the file's sign does not apply
  * @property {boolean} [confirmed] by a balance
- * @property {{payee?: string, payer?: string, text?: string}} [words] replace those above in the record, but not in its
- *   id
+ * @property {{payee?: string, payer?: string, text?: string, spare?: string}} [words] replace those above in the record,
+ *   but not in its id. `spare` is the text of a record that would have no words
  */
 
 /**
@@ -129,7 +132,15 @@ export async function addTransactions(entries, tally, facts) {
     isOutgoing,
     source: bankSource(tally.allAnswers.account),
   }
-  await tally.run.each(entries, (entry) => addTransaction(entry, settings, tally))
+  /** @type {Payment[]} */
+  const payments = []
+  await tally.run.each(entries, (entry) => {
+    const record = recordOf(entry, settings, tally)
+    if (record) payments.push({ entry, record })
+  })
+
+  await settleSharedDays(payments, settings.source, tally)
+  await tally.run.each(payments, ({ record }) => tally.add(record))
 }
 
 /**
@@ -191,12 +202,12 @@ function askAboutMinusCredits(entries, isOutgoing, tally) {
 }
 
 /**
- * Adds the record of one entry, or reports why it is unreadable.
+ * Returns the record of one entry, or reports why it is unreadable.
  * @param {Entry} entry
  * @param {Settings} settings
  * @param {Tally} tally
  */
-function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, source }, tally) {
+function recordOf(entry, { dateOrder, decimal, currency, isOutgoing, source }, tally) {
   const { row, amount, written, words } = entry
   const bookingDate = readDate(entry.date, dateOrder)
   if (!bookingDate) return tally.addUnread(row, 'date', entry.date, written)
@@ -228,14 +239,16 @@ function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, sourc
   const betterName = out ? words?.payee : words?.payer
   const idCode = entry.currency === 'RUR' ? 'RUR' : code // stored ids have that code, where the platform knows it
   const key = [source, bookingDate, signedAmount, idCode, identity(entry, name + text)].join('|')
-  tally.add({
+  const party = betterName === undefined ? name : withoutNumbers(betterName)
+  const description = words?.text === undefined ? text : withoutNumbers(words.text)
+  return {
     id: tally.id(key, row),
     bookingDate,
     valueDate: readDate(entry.valueDate ?? '', dateOrder),
     transactionAmount: { amount: moneyText(signedAmount, code), currency: code },
-    [out ? 'creditorName' : 'debtorName']: betterName === undefined ? name : withoutNumbers(betterName),
-    remittanceInformationUnstructured: words?.text === undefined ? text : withoutNumbers(words.text),
-  })
+    [out ? 'creditorName' : 'debtorName']: party,
+    remittanceInformationUnstructured: party || description ? description : withoutNumbers(words?.spare),
+  }
 }
 
 /**

@@ -6,7 +6,8 @@ import { Refusal } from '../../registry/client/js/form.js'
 import { monthOf } from '../../registry/client/js/shapes.js'
 import { readCurrency } from './amounts.js'
 import { bankSource } from './bank.js'
-import { inputsOf, serviceShapes } from './inputs.js'
+import { encodingDoubt, encodingOf } from './encodings.js'
+import { inputsOf, readerIn, serviceShapes } from './inputs.js'
 import { addToGroup } from './lists.js'
 import { limits, refusal } from './refusals.js'
 import { sumsOf } from './sums.js'
@@ -49,7 +50,7 @@ export { limits, Refusal }
  * @typedef {object} Doubt What a bank's file leaves open, and no balance decides. The holder must answer it.
  * @property {string} id
  * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance' | 'currency' | 'undated' | 'unit'
- *   | 'conversion' | 'sheets' | 'minus'} kind
+ *   | 'conversion' | 'sheets' | 'minus' | 'day' | 'encoding'} kind
  *   - status, direction: an unknown word in that column
  *   - column: an unused column with money
  *   - row: a row that may be a balance
@@ -61,10 +62,13 @@ export { limits, Refusal }
  *   - conversion: whether a second amount, in another currency, is the account's
  *   - minus: the direction of credits that have a minus
  *   - sheets: whether payments only repeat those of an earlier sheet
+ *   - day: whether payments only repeat those of an earlier export, which ends or begins on their day
+ *   - encoding: that of a file which is not Unicode
  * @property {string} [file]
  * @property {number} row the first that it concerns
  * @property {string} text the word, the column's name, an amount, or what the row says
  * @property {string[]} choices
+ * @property {string[]} [samples] for encoding, some words of the file as each choice spells them
  * @property {number} [count] of the rows that it concerns, for row and undated
  * @property {string} [currency] the one that the row's amount may be in; for conversion, that of the second amount
  * @property {string} [answer] the holder's choice
@@ -73,7 +77,7 @@ export { limits, Refusal }
  * @property {'types' | 'gap' | 'guessed' | 'encoding' | 'name' | 'currency'} kind
  *   - types: the directions of an OFX file are taken from its types
  *   - gap: one balance differs, among others that agree
- *   - guessed: the file is not Unicode, so its encoding is a guess
+ *   - guessed: the file is not Unicode, and its encoding is a guess or the holder's choice
  *   - encoding: letters are damaged
  *   - name: all rows have one name, which may be the holder's own
  *   - currency: a row names another currency than the holder's answer
@@ -129,11 +133,18 @@ export { limits, Refusal }
  * @property {[string, string][]} spans the first and the last day of each file with transactions
  * @property {Set<string>} omitted the day and the size of each amount that is left out, such as "2026-03-31 1649.25".
  *   With a currency behind it, the amount counts, but not in that currency
+ * @property {string[]} marks of the rows of each file's first and last day, to be kept for Stored.marks
+ * @property {Set<string>} continuedDays the days whose payments come on top of the stored ones, by the holder's answer
  * @property {Note[]} notes
  * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form
  *   ambiguous
  *
+ * @typedef {object} Stored The transactions of earlier imports.
+ * @property {(source: string, month: string) => Promise<Record<string, any>[]>} records
+ * @property {(source: string) => Promise<string[]>} marks see shared-day.js
+ *
  * @typedef {object} Options
+ * @property {Stored} [stored]
  * @property {Record<string, Answers>} [answers] by Questions.key
  * @property {Record<string, Answers>} [remembered] the holder's answers for earlier files; one that a file speaks
  *   against is open again
@@ -163,8 +174,8 @@ export { limits, Refusal }
  * @param {Options} [options]
  * @returns {Promise<{parts: Part[], ignored: string[]}>}
  */
-export async function readExport(files, { answers = {}, remembered = {}, signal, onProgress } = {}) {
-  const run = new Run(signal)
+export async function readExport(files, { answers = {}, remembered = {}, stored, signal, onProgress } = {}) {
+  const run = new Run(signal, stored)
   const { inputs, ignored } = await findInputs(files, run)
 
   const totalBytes = inputs.reduce((sum, { size }) => sum + size, 0)
@@ -188,7 +199,7 @@ export async function readExport(files, { answers = {}, remembered = {}, signal,
 
     const { tally } = group
     tally.begin(input)
-    await withFileName(input.name, () => input.read(textsOf(input, tally, onRead), tally))
+    await withFileName(input.name, () => readInput(input, tally, onRead))
   }
 
   const parts = []
@@ -221,12 +232,41 @@ async function findInputs(files, run) {
 }
 
 /**
- * Yields the text of an input in pieces, and notes a guessed encoding and words that look wrongly decoded.
- * @param {Input} input
+ * Reads an input. If it is not Unicode, the holder is asked for its encoding, unless it is a known bank's or a
+ * service's.
+ * @param {Input & Reader} input
  * @param {Tally} tally
  * @param {(bytes: number) => void} onRead
  */
-async function* textsOf(input, tally, onRead) {
+async function readInput(input, tally, onRead) {
+  const { settled = {} } = tally.allAnswers
+  /** @type {{guess: string, sample: Uint8Array} | undefined} */
+  let legacy
+  /** @type {Parameters<typeof decode>[1]} */
+  const choose = (guess, sample) => {
+    legacy = { guess, sample }
+    return encodingOf(guess, settled)
+  }
+
+  const hasChosen = Object.keys(settled).some((id) => id.startsWith('encoding:'))
+  const reader = hasChosen ? await readerIn(input, choose) : input
+  await reader.read(textsOf(input, tally, onRead, choose), tally)
+  if (!legacy) return
+
+  const { guess, sample } = legacy
+  const isKnown = serviceShapes[input.kind] ?? tally.questions.bank
+  const answer = isKnown ? encodingOf(guess, settled) : tally.addDoubt(encodingDoubt(sample, guess, settled))
+  if (answer) tally.addNote('guessed', 1, answer)
+}
+
+/**
+ * Yields the text of an input in pieces, and notes words that look wrongly decoded.
+ * @param {Input} input
+ * @param {Tally} tally
+ * @param {(bytes: number) => void} onRead
+ * @param {Parameters<typeof decode>[1]} chooseEncoding
+ */
+async function* textsOf(input, tally, onRead, chooseEncoding) {
   async function* countedChunks() {
     for await (const chunk of chunksOf(input.stream())) {
       yield chunk
@@ -234,7 +274,7 @@ async function* textsOf(input, tally, onRead) {
     }
   }
 
-  for await (const text of decode(countedChunks(), (encoding) => tally.addNote('guessed', 1, encoding))) {
+  for await (const text of decode(countedChunks(), chooseEncoding)) {
     const word = damagedWord(text)
     if (word) tally.addNote('encoding', 1, word)
 
@@ -307,6 +347,8 @@ async function partOf(kind, tally) {
     sums: serviceShapes[kind] ? [] : await sumsOf(months, tally),
     spans: spans.filter(Boolean),
     omitted,
+    marks: [...tally.marks],
+    continuedDays: tally.continuedDays,
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
     unread: unread.sort(byFileAndRow),

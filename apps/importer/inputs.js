@@ -60,6 +60,17 @@ export async function inputsOf(file, ignored, run) {
 }
 
 /**
+ * Returns the reader of an input whose header is read in the encoding that the holder has chosen.
+ * @param {Input & Reader} input
+ * @param {Parameters<typeof headOf>[1]} chooseEncoding
+ */
+export async function readerIn(input, chooseEncoding) {
+  const head = await headOf(input.stream(), chooseEncoding)
+  const reader = recognise(head.text, layoutsByRank.flat())
+  return reader?.kind === input.kind ? reader : input
+}
+
+/**
  * The container of XLS, and of XLSX with a password.
  * @param {Uint8Array} bytes
  */

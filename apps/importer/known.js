@@ -4,11 +4,13 @@
 // part is the result for an export's files of one layout: `spans` are the periods that they cover, and `omitted` the
 // amounts that were left out.
 import { addToGroup } from './lists.js'
+import { idParts } from './tally.js'
 
 /** @import { DataRecord, Part } from './index.js' */
 
 /** @typedef {{ shape: string, month: string, source: string }} FileKey the parts of a file's name */
 /** @typedef {Record<string, any>} AnyRecord */
+/** @typedef {[AnyRecord, AnyRecord]} Pair a new transaction and a stored one */
 
 /**
  * @typedef {object} Batch What an export adds to one shape and source.
@@ -16,11 +18,14 @@ import { addToGroup } from './lists.js'
  * @property {string} source
  * @property {Map<string, DataRecord[]>} months the new records, by month
  * @property {Map<string, string[]>} had the ids of the records that are already stored, by month
+ * @property {string[]} marks see Part
  *
  * @typedef {object} Counts
  * @property {number} fresh how many records are new
  * @property {number} alike how many new transactions may be stored under another id
- * @property {number} near how many new transactions have the amount of a stored one on a nearby day
+ * @property {number} near how many new transactions have the amount of a stored one on a nearby day, or with day and
+ *   month swapped
+ * @property {Pair[]} pairs those that `alike` and `near` count
  * @property {AnyRecord[]} lacking the stored transactions of this source that the export lacks, although it covers
  *   their day
  */
@@ -31,15 +36,26 @@ import { addToGroup } from './lists.js'
  */
 const dayAndAmount = (record) => amountOn(record, record.bookingDate)
 
-/**
- * A key that survives a reversed sign, and swapped day and month.
- * @param {AnyRecord} record
- */
-function misreadKey(record) {
-  const [year, ...monthAndDay] = record.bookingDate.split('-')
+/** @param {AnyRecord} record */
+function sizeAndWords(record) {
   const { amount, currency } = record.transactionAmount
   const words = record.remittanceInformationUnstructured ?? record.creditorName ?? record.debtorName ?? ''
-  return `${year} ${monthAndDay.sort()} ${Math.abs(amount)} ${currency} ${words}`
+  return `${Math.abs(amount)} ${currency} ${words}`
+}
+
+/**
+ * A key that survives a reversed sign.
+ * @param {AnyRecord} record
+ */
+const unsignedKey = (record) => `${record.bookingDate} ${sizeAndWords(record)}`
+
+/**
+ * The unsignedKey that a record would have with day and month swapped.
+ * @param {AnyRecord} record
+ */
+function swappedKey(record) {
+  const [year, month, day] = record.bookingDate.split('-')
+  return `${year}-${day}-${month} ${sizeAndWords(record)}`
 }
 
 /**
@@ -110,8 +126,11 @@ function amountOnNearbyDays(offsets) {
   return (record) => offsets.map((days) => amountOn(record, addDays(record.bookingDate, days)))
 }
 
-/** Pairs new transactions with stored ones, each at most once. Its two members hold those that are still unpaired. */
+/** Pairs new transactions with stored ones, each at most once. `fresh` and `stored` have those that are unpaired. */
 class Matcher {
+  /** @type {Pair[]} */
+  pairs = []
+
   /**
    * @param {DataRecord[]} fresh
    * @param {Set<AnyRecord>} stored
@@ -122,33 +141,61 @@ class Matcher {
   }
 
   /**
-   * Pairs transactions with equal keys, and returns the number of pairs.
+   * Returns the pairs of transactions with equal keys. They count once `take` has got them.
    * @param {Iterable<AnyRecord>} candidates stored transactions
    * @param {(record: AnyRecord) => string} keyOf
    * @param {(record: AnyRecord) => string[]} [keysToTry] for a new transaction
    */
-  match(candidates, keyOf, keysToTry = (record) => [keyOf(record)]) {
+  find(candidates, keyOf, keysToTry = (record) => [keyOf(record)]) {
     const byKey = new Map()
     for (const record of candidates) {
       if (this.stored.has(record)) addToGroup(byKey, keyOf(record), record)
     }
 
-    const unpaired = []
+    /** @type {Pair[]} */
+    const pairs = []
     for (const record of this.fresh) {
       const key = keysToTry(record).find((candidate) => byKey.get(candidate)?.length > 0)
-      if (key === undefined) {
-        unpaired.push(record)
-        continue
-      }
-
-      const partner = byKey.get(key).pop()
-      this.stored.delete(partner)
+      if (key !== undefined) pairs.push([record, byKey.get(key).pop()])
     }
-
-    const pairs = this.fresh.length - unpaired.length
-    this.fresh = unpaired
     return pairs
   }
+
+  /**
+   * Keeps pairs, and returns their number.
+   * @param {Pair[]} pairs
+   */
+  take(pairs) {
+    const paired = new Set(pairs.map(([record]) => record))
+    this.fresh = this.fresh.filter((record) => !paired.has(record))
+    for (const [, partner] of pairs) this.stored.delete(partner)
+    this.pairs = this.pairs.concat(pairs)
+    return pairs.length
+  }
+
+  /**
+   * Finds pairs and keeps them.
+   * @param {Parameters<Matcher['find']>} search
+   */
+  match(...search) {
+    return this.take(this.find(...search))
+  }
+}
+
+/**
+ * Pairs transactions whose day and month are swapped. A daily fare has such partners by chance. So they are alike only
+ * if most transactions have one, and otherwise near if the payment does not recur.
+ * @param {Matcher} matcher
+ * @param {DataRecord[]} transactions all of the part
+ */
+function matchSwapped(matcher, transactions) {
+  const pairs = matcher.find(matcher.stored, unsignedKey, (record) => [swappedKey(record)])
+  if (pairs.length * 2 > matcher.fresh.length) return { alike: matcher.take(pairs), near: 0 }
+
+  const equalPayments = new Map()
+  for (const record of transactions) addToGroup(equalPayments, sizeAndWords(record), record)
+  const single = pairs.filter(([record]) => equalPayments.get(sizeAndWords(record)).length === 1)
+  return { alike: 0, near: matcher.take(single) }
 }
 
 /** @param {string} date such as 2026-03-14 */
@@ -224,7 +271,8 @@ export class Known {
     for (const part of parts) {
       const { shape, source } = part
       const count = { fresh: 0, ...this.#overlap(part) }
-      const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map() }
+      const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map(), marks: [] }
+      batch.marks = batch.marks.concat(part.marks ?? [])
       batches.set(`${shape}.${source}`, batch)
 
       for (const [month, records] of part.months) {
@@ -251,6 +299,13 @@ export class Known {
    */
   #storedNear(part, transactions) {
     const ids = new Set(transactions.map(({ id }) => id))
+    const ends = new Set(part.spans?.flat())
+    /**
+     * An export may have only some of the equal payments of its first or last day.
+     * @param {AnyRecord} record
+     */
+    const isOfOtherExport = ({ id, bookingDate }) =>
+      part.continuedDays?.has(bookingDate) || (ends.has(bookingDate) && ids.has(idParts(id).hash))
     const sharedIds = new Set()
     const others = new Set()
     const expected = []
@@ -262,6 +317,8 @@ export class Known {
             sharedIds.add(id)
             continue
           }
+
+          if (source === part.source && isOfOtherExport(record)) continue
 
           others.add(record)
           if (source === part.source && covers(part, record)) expected.push(record)
@@ -279,17 +336,19 @@ export class Known {
    */
   #overlap(part) {
     const transactions = transactionsOf(part)
-    if (transactions.length === 0) return { alike: 0, near: 0, lacking: [] }
+    if (transactions.length === 0) return { alike: 0, near: 0, pairs: [], lacking: [] }
 
     const { sharedIds, others, expected } = this.#storedNear(part, transactions)
-    if (others.size === 0) return { alike: 0, near: 0, lacking: [] }
+    if (others.size === 0) return { alike: 0, near: 0, pairs: [], lacking: [] }
 
     // Pair new transactions with stored ones, by the strictest key first.
     const fresh = transactions.filter(({ id }) => !sharedIds.has(id))
     const matcher = new Matcher(fresh, others)
     const inWrongCurrency = expected.filter((record) => hasShopCurrency(part, record))
     let alike = matcher.match(others, dayAndAmount)
-    alike += matcher.match(others, misreadKey)
+    alike += matcher.match(others, unsignedKey)
+    const swapped = part.questions?.answers.dateOrder ? matchSwapped(matcher, transactions) : { alike: 0, near: 0 }
+    alike += swapped.alike
     alike += matcher.match(inWrongCurrency, dayAndSize)
 
     // A record with the same day and words but another amount was pending, or was read from another column.
@@ -302,7 +361,7 @@ export class Known {
     )
 
     // The same amount a day apart counts in any source, and up to four days apart among the expected records.
-    let near = matcher.match(others, dayAndAmount, amountOnNearbyDays([-1, 1]))
+    let near = swapped.near + matcher.match(others, dayAndAmount, amountOnNearbyDays([-1, 1]))
     near += matcher.match(expected, dayAndAmount, amountOnNearbyDays([-2, 2, -3, 3, -4, 4]))
 
     // Several accounts can share the source "bank", and a transfer between two of them looks like a duplicate. So it
@@ -310,7 +369,8 @@ export class Known {
     const matched = new Set(expected.filter((record) => !matcher.stored.has(record) || sameWords.has(record)))
     const halfMatch = (alike > 0 || sameWords.size > 1) && matched.size * 2 >= expected.length
     const isSameAccount = sharedIds.size > 0 || part.source !== 'bank' || halfMatch
-    if (!isSameAccount || expected.length === 0) return { alike, near, lacking: inWrongCurrency }
+    const { pairs } = matcher
+    if (!isSameAccount || expected.length === 0) return { alike, near, pairs, lacking: inWrongCurrency }
 
     const isAbsenceExplained = explainedAbsenceTest(part, transactions)
     const lacking = expected.filter(
@@ -320,6 +380,6 @@ export class Known {
         hasShopCurrency(part, record) ||
         !isAbsenceExplained(record),
     )
-    return { alike, near, lacking }
+    return { alike, near, pairs, lacking }
   }
 }

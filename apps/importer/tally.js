@@ -6,7 +6,8 @@ import { inferDecimalMark } from './amounts.js'
 import { limits, refusal } from './refusals.js'
 import { oneLine, shortened, withoutNumbers } from './words.js'
 
-/** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
+/** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions } from './index.js' */
+/** @import { Stored, Unread, UnreadReason } from './index.js' */
 
 /**
  * Returns the character code of the base64url digit for six bits.
@@ -48,6 +49,19 @@ export function digest(text) {
 }
 
 /**
+ * The id of one of several records with the same key.
+ * @param {string} hash the digest of the key
+ * @param {number} number from 1
+ */
+export const numberedId = (hash, number) => (number === 1 ? hash : `${hash}-${number}`)
+
+/**
+ * The inverse of numberedId.
+ * @param {string} id
+ */
+export const idParts = (id) => ({ hash: id.slice(0, 12), number: Number(id.slice(13)) || 1 })
+
+/**
  * Drops empty members. To save time, the record is copied only if it has one.
  * @param {DataRecord} record
  */
@@ -71,9 +85,13 @@ export class Run {
   #bytes = 0
   #lastYield = performance.now()
 
-  /** @param {AbortSignal} [signal] */
-  constructor(signal) {
+  /**
+   * @param {AbortSignal} [signal]
+   * @param {Stored} [stored]
+   */
+  constructor(signal, stored) {
     this.#signal = signal
+    this.stored = stored
   }
 
   countRow() {
@@ -146,6 +164,10 @@ export class Tally {
    * @type {Set<string>}
    */
   unconfirmed = new Set()
+  /** @type {Set<string>} see Part */
+  marks = new Set()
+  /** @type {Set<string>} see Part */
+  continuedDays = new Set()
   /** @type {Questions} */
   questions
   /** @type {Map<string, number>} how often each key has occurred in this file or sheet */
@@ -198,8 +220,12 @@ export class Tally {
     counts?.set(id, number)
     const isRepeat = number > inThisSheet && this.#sheetRepeats(id, row)
 
-    const suffix = isRepeat ? inThisSheet : number
-    return suffix === 1 ? id : `${id}-${suffix}`
+    return numberedId(id, isRepeat ? inThisSheet : number)
+  }
+
+  /** Whether the holder is asked if this sheet repeats an earlier one. */
+  get hasSheetDoubt() {
+    return this.#sheetDoubt !== undefined
   }
 
   /**

@@ -69,17 +69,16 @@ export function damagedWord(text) {
  * Yields the text of a file in pieces. Unless the file has a byte order mark, its encoding is guessed from the 64 KiB that
  * begin at the first non-ASCII byte.
  * @param {Chunks} chunks
- * @param {(encoding: string) => void} [onGuess] gets the name of a guessed encoding other than UTF-8
+ * @param {(guess: string, sample: Uint8Array) => string} [choose] returns the encoding of a file that is not Unicode
  */
-export async function* decode(chunks, onGuess) {
+export async function* decode(chunks, choose = (guess) => guess) {
   /** @type {TextDecoder | undefined} */
   let decoder
   let sample = new Uint8Array(0)
 
   const decodeSample = () => {
     const encoding = byteOrderMarks[sample.subarray(0, 2).join()] ?? guessEncoding(sample)
-    if (!encoding.startsWith('utf')) onGuess?.(encoding)
-    decoder = new TextDecoder(encoding)
+    decoder = new TextDecoder(encoding.startsWith('utf') ? encoding : choose(encoding, sample))
     return decoder.decode(sample, streaming)
   }
 
@@ -124,8 +123,9 @@ export async function* chunksOf(source) {
 /**
  * The first 64 KiB of a file.
  * @param {ReadableStream<Uint8Array>} source
+ * @param {Parameters<typeof decode>[1]} [choose]
  */
-export async function headOf(source) {
+export async function headOf(source, choose) {
   let bytes = new Uint8Array(0)
   let text = ''
   for await (const chunk of chunksOf(source)) {
@@ -133,6 +133,6 @@ export async function headOf(source) {
     if (bytes.length === sampleSize) break
   }
 
-  for await (const piece of decode([bytes])) text += piece
+  for await (const piece of decode([bytes], choose)) text += piece
   return { bytes, text }
 }

@@ -10,7 +10,7 @@ import { readExport } from '../index.js'
 import { oneLine } from '../words.js'
 import { shapes } from '../../../registry/client/js/shapes.js'
 import { InputError, parseCommandLine, takeBackCommand, usage } from './flags.js'
-import { appendRecords, codeOf, deleteTransactions, findOverlap } from './folder.js'
+import { addMarks, appendRecords, codeOf, deleteTransactions, findOverlap, storedIn } from './folder.js'
 import { openQuestions, reportOverlap, reportPart, printLine } from './report.js'
 
 /** @import { Part } from '../index.js' */
@@ -58,6 +58,7 @@ async function planImport(parts, { out, takeBackCode, allowDoubles }) {
  */
 async function store(part, out) {
   const total = await appendRecords(part, out)
+  if (total > 0) await addMarks(part, out)
 
   const folder = join(out, part.shape)
   const term = shapes[part.shape].class.split('#').at(-1)
@@ -95,10 +96,11 @@ async function run(args) {
   const files = await Promise.all(flags.paths.map(openFile))
   // readExport looks up the answers for each part. The flags apply to all parts.
   const answers = new Proxy({}, { get: () => flags.answers })
-  const { parts, ignored } = await readExport(files, { answers })
+  const { out } = flags
+  const stored = out === undefined ? undefined : storedIn(out)
+  const { parts, ignored } = await readExport(files, { answers, stored })
 
   const { counts, lacking, takesBack, offersTakeBack, obstacle } = await planImport(parts, flags)
-  const { out } = flags
   const writes = out !== undefined && !obstacle
   for (const part of parts) {
     reportPart(part)

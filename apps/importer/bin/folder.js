@@ -1,7 +1,8 @@
 // The output folder of dcann-import: compares an export with the stored records, and adds and deletes records.
 //
 // `out` is the folder's path. A part is what readExport makes of all files with one layout. Its records are stored as
-// SHAPE/MONTH.SOURCE.ndjson, such as purchase/2026-03.amazon.ndjson.
+// SHAPE/MONTH.SOURCE.ndjson, such as purchase/2026-03.amazon.ndjson. The marks of a bank's exports (shared-day.js) are
+// the lines of .SOURCE.marks, outside the folders that go to the vault.
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { merge } from '../index.js'
@@ -31,6 +32,40 @@ function unlessMissing(read, fallback) {
     if (error.code === 'ENOENT') return fallback
     throw error
   })
+}
+
+/**
+ * @param {string} out
+ * @param {string} source
+ */
+const marksFile = (out, source) => join(out, `.${source}.marks`)
+
+/**
+ * Gives readExport the folder's transactions.
+ * @param {string} out
+ * @returns {import('../index.js').Stored}
+ */
+export const storedIn = (out) => ({
+  async records(source, month) {
+    const text = await unlessMissing(readFile(join(out, fileName('transaction', month, source)), 'utf8'), '')
+    return parseRecords('transaction', text, month).records
+  },
+  async marks(source) {
+    const text = await unlessMissing(readFile(marksFile(out, source), 'utf8'), '')
+    return text.split(/\r?\n/).filter(Boolean)
+  },
+})
+
+/**
+ * Adds the marks of a part to the folder's.
+ * @param {Part} part
+ * @param {string} out
+ */
+export async function addMarks({ source, marks }, out) {
+  if (marks.length === 0) return
+
+  const all = new Set([...(await storedIn(out).marks(source)), ...marks])
+  await replaceFile(out, marksFile(out, source), `${[...all].join('\n')}\n`)
 }
 
 /**

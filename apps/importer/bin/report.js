@@ -49,6 +49,13 @@ const doubtMessages = {
     `The row "${text}" also has its amount converted to ${currency}. Which is the amount in your account?`,
   minus: (text) => `The credit "${text}" has a minus sign. Are such credits money that you received or spent?`,
   sheets: () => 'An earlier sheet has an equal payment. Are such rows of this sheet further payments, or repeats?',
+  day: (text) =>
+    `An earlier export has a payment like "${text}", but other rows for that day. ` +
+    'Are such rows of this file further payments, or repeats?',
+  encoding: (_, { choices, samples = [] }) => {
+    const spellings = choices.map((choice, i) => `"${samples[i]}" (${choice})`)
+    return `The file is not UTF-8. Which spelling is right: ${spellings.join(', ')}? If none is, save it as UTF-8.`
+  },
   table: () => 'Another table begins. Is an amount without a minus sign there money that you received or spent?',
   balance: () =>
     'The balance differs from the amounts, however they are read. Rows may be missing, or read wrongly. ' +
@@ -88,6 +95,7 @@ const questionMessages = (questions) => ({
 })
 
 const maxUnreadAmounts = 20
+const maxPairs = 20
 
 /**
  * The questions that the user must answer. The command has no preview, so uncertain columns are a question too.
@@ -217,9 +225,9 @@ function reportUnreadAmounts({ shape, unread }) {
 /**
  * Warns of possible duplicates, and of stored transactions that the part lacks.
  * @param {Part} part
- * @param {{alike?: number, near?: number, lacking?: Record<string, any>[]}} overlap
+ * @param {Partial<import('../known.js').Counts>} overlap
  */
-export function reportOverlap(part, { alike, near, lacking = [] } = {}) {
+export function reportOverlap(part, { alike, near, pairs = [], lacking = [] } = {}) {
   if (alike) {
     printLine(
       `WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
@@ -227,8 +235,15 @@ export function reportOverlap(part, { alike, near, lacking = [] } = {}) {
     )
   }
   if (near) {
-    printLine(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
+    printLine(
+      `WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby, ` +
+        'or with day and month swapped',
+    )
   }
+  for (const [record, other] of pairs.slice(0, maxPairs)) {
+    printLine(`${describeTransaction(record)} is like ${describeTransaction(other)}`, '    ')
+  }
+  if (pairs.length > maxPairs) printLine(`and ${pairs.length - maxPairs} more`, '    ')
 
   if (lacking.length === 0) return
   printLine(

@@ -31,6 +31,7 @@ test('an export and a bank file go into one folder', async () => {
   run('Orders.zip --out records', 0, /added \d/)
   run('card.csv --out records --account visa --date-order dmy --currency GBP --sign spent', 0, /added \d/)
   assert.deepEqual(list('records'), [
+    '.bank-visa.marks',
     'purchase',
     'purchase/2026-01.amazon.ndjson',
     'purchase/2026-02.amazon.ndjson',
@@ -77,10 +78,10 @@ test('a file that is read in another way is not added twice, except with --allow
     { order: 'mdy', sign: 'received' },
   ]
   for (const { order, sign } of cases) {
-    run(card(order, sign), 2, /1 of the new transactions may count twice[^]*Nothing was written.*--allow-doubles/)
+    run(card(order, sign), 2, /1 of the new transactions may count twice.*\n.*Tea is like .*Tea[^]*Nothing was written.*--allow-doubles/)
   }
 
-  assert.deepEqual(list('twice'), ['transaction', 'transaction/2026-04.bank.ndjson'])
+  assert.deepEqual(list('twice'), ['.bank.marks', 'transaction', 'transaction/2026-04.bank.ndjson'])
   run(card('dmy', 'spent'), 0, /added 0 /)
   run(card('dmy', 'received', ' --allow-doubles'), 0, /added 1 /)
 
@@ -172,4 +173,21 @@ test('a currency is asked for, and a record with the wrong one can be taken back
   const output = run(`${line} --answer currency:4-3=no`, 2, /wrong currency.*\n.*-18.00 USD Inn/)
   run(`${line} --answer currency:4-3=no ${/--take-back \w+/.exec(output)[0]}`, 0, /Took back 1 /)
   assert.deepEqual(readFileSync(join(dir, 'trip/transaction/2026-03.bank.ndjson'), 'utf8').match(/EUR|USD/g), ['EUR'])
+})
+
+test('the folder remembers the last day of an export, so an equal payment in the next one is not lost', () => {
+  const header = 'ID,Date,Text,Amount EUR\n'
+  write('morning', `${header}1,2026-03-02,Salary,900.00\n2,2026-03-03,Kiosk,-3.10\n`)
+  write('evening', `${header}3,2026-03-03,Kiosk,-3.10\n4,2026-03-05,Rent,-400.00\n`)
+  run('morning --sign received --out days', 0, /added 2 /)
+
+  const output = run('evening --sign received --out days', 2, /QUESTION: evening:2: .*Kiosk.*=payment or repeat/)
+  run(`evening --sign received --out days ${/--answer \S+/.exec(output)[0]}`, 0, /added 2 /)
+  run('morning evening --sign received --out days', 0, /added 0 /)
+})
+
+test('the question for an encoding shows each spelling', () => {
+  write('turkish', Buffer.from('Date,Text,Amount EUR\n2026-03-02,Al\xfd\xfeveri\xfe,-4.00\n', 'latin1'))
+  run('turkish --sign received', 2, /QUESTION: .*"Alışveriş" \(windows-1254\).*--answer encoding:1252=/)
+  run('turkish --sign received --answer encoding:1252=windows-1254', 0, /-4.00 EUR Alışveriş/)
 })

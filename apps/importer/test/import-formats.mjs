@@ -4,6 +4,7 @@
 // March, amount, name, optional id], and `ledger` is the closing balance.
 import assert from 'node:assert/strict'
 import { File } from 'node:buffer'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { limits, readExport } from '../index.js'
 import { decode } from '../text.js'
@@ -280,41 +281,57 @@ function encodeAs(encoding, text) {
 
 const paymentFor = (text) => `Date,Amount EUR,Text\n2026-03-01,-4,${text}`
 
-test('the code pages of banks are told apart, and each guess is named', async () => {
+test("the encoding of an unknown bank's file is a question, and the right choice spells its words", async () => {
   const cases = [
-    { encoding: 'windows-1252', text: 'Café Größe 3 €' },
-    { encoding: 'windows-1250', text: 'Opłata żółć' },
-    { encoding: 'windows-1251', text: 'Оплата услуг' },
+    { encoding: 'windows-1252', text: 'Café Größe 3 €', isGuessed: true },
+    { encoding: 'windows-1250', text: 'Opłata żółć', isGuessed: true },
+    { encoding: 'windows-1251', text: 'Оплата услуг', isGuessed: true },
+    { encoding: 'windows-1253', text: 'Αγορά με κάρτα' },
+    { encoding: 'windows-1254', text: 'Ödeme ücret Alışveriş' },
+    { encoding: 'macintosh', text: 'Müller Bäcker' },
   ]
-  for (const { encoding, text } of cases) {
-    const { words, notes } = await read(encodeAs(encoding, paymentFor(text)))
-    assert.deepEqual(words, [`/${text}`])
-    assert.deepEqual(notes, [{ kind: 'guessed', file: 'file', row: 1, text: encoding }])
+  for (const { encoding, text, isGuessed = false } of cases) {
+    const bytes = encodeAs(encoding, paymentFor(text))
+    const { count, doubts } = await read(bytes)
+    assert.equal(count, 0, encoding)
 
-    assert.deepEqual((await read(paymentFor(text))).notes, [], 'UTF-8')
-    assert.deepEqual((await read(Buffer.from(`\ufeff${paymentFor(text)}`, 'utf16le'))).notes, [], 'UTF-16')
+    const [{ id, choices, samples }] = doubts
+    const right = choices.filter((_, i) => samples[i].split(' ').every((word) => text.includes(word)))
+    assert.deepEqual(right, [encoding])
+    assert.equal(choices[0] === encoding, isGuessed, encoding)
+
+    // A remembered answer does not touch a file in Unicode.
+    const answers = { settled: { [id]: encoding } }
+    const answered = await read(bytes, answers)
+    assert.deepEqual(answered.words, [`/${text}`])
+    assert.deepEqual(answered.notes, [{ kind: 'guessed', file: 'file', row: 1, text: encoding }])
+    for (const unicode of [paymentFor(text), Buffer.from(`\ufeff${paymentFor(text)}`, 'utf16le')]) {
+      const { records, findings } = await read(unicode, answers)
+      assert.deepEqual({ records, findings }, { records: answered.records, findings: [] })
+    }
   }
 
-  // Files of one layout make one part, which names each of their encodings once.
-  const files = [...cases, ...cases].map(
+  // Files of one layout make one part, which asks once for each guess.
+  const files = [...cases.slice(0, 3), ...cases.slice(0, 3)].map(
     ({ encoding, text }) => new File([encodeAs(encoding, paymentFor(text))], encoding),
   )
   const { parts } = await readExport(files, { answers: withUsualSign({}) })
   assert.deepEqual(
-    parts[0].notes.map(({ file, text }) => [file, text]),
-    cases.map(({ encoding }) => [encoding, encoding]),
+    parts[0].questions.doubts.map(({ file }) => file),
+    ['windows-1252', 'windows-1250', 'windows-1251'],
   )
+})
 
-  const unsupportedEncodings = [
-    { encoding: 'windows-1253', text: 'Αγορά με κάρτα' },
-    { encoding: 'windows-1254', text: 'Alışveriş' },
-    { encoding: 'koi8-r', text: 'Оплата услуг' },
-    { encoding: 'macintosh', text: 'Müller Bäcker' },
-  ]
-  for (const { encoding, text } of unsupportedEncodings) {
-    const { findings } = await read(encodeAs(encoding, paymentFor(text)))
-    assert.ok(findings.includes('guessed'), encoding)
-  }
+test('the chosen encoding also applies to the header', async () => {
+  const bytes = encodeAs('macintosh', 'Datum,Empfänger,Betrag EUR\n2026-03-01,Müller,-4.00')
+  const { questions, words } = await readWith(bytes, 'macintosh')
+  assert.deepEqual([questions.header[1], words], ['Empfänger', ['Müller/']])
+})
+
+test("a known bank's encoding is only noted", async () => {
+  const text = readFileSync(new URL('banks/dkb.csv', import.meta.url), 'utf8')
+  const { count, findings } = await read(encodeAs('windows-1252', text))
+  assert.deepEqual({ count, findings }, { count: 3, findings: ['guessed'] })
 })
 
 // The ids of records depend on their text, and browsers cut a file's stream at different places.
@@ -440,7 +457,12 @@ test('XLSX: equal payments on two sheets are asked about, and a second copy of t
   for (const second of [header, header.with(1, 'Description')]) {
     const file = new File([await xlsxFile({ A: [header, row], B: [second, row] })], 'file')
     const readTwice = async (settled) => {
-      const { parts } = await readExport([file, file], { answers: withUsualSign({ settled }) })
+      const readFiles = () => readExport([file, file], { answers: withUsualSign({ settled }) })
+
+      // The copy's first sheet has only a part of the day.
+      const doubts = (await readFiles()).parts.flatMap(({ questions }) => questions.doubts ?? [])
+      for (const { id } of doubts.filter(({ kind }) => kind === 'day')) settled[id] = 'repeat'
+      const { parts } = await readFiles()
       const ids = new Set(parts.flatMap(({ months }) => [...months.values()].flat()).map(({ id }) => id))
       return { ids: [...ids], questions: parts.at(-1).questions }
     }

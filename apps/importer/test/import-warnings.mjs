@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readExport } from '../index.js'
 import { Known } from '../known.js'
-import { forEveryLayout } from './import-answers.js'
+import { answering, forEveryLayout } from './import-answers.js'
 
 /** Imports a table. `kinds` has the kind of each unanswered doubt. */
 async function read(lines, answers) {
@@ -178,5 +178,66 @@ test('a corrected import lists the records that were stored in the wrong unit or
 
     const { part } = await readWithChoice(lines, right)
     assert.equal(known.compare([part]).counts.get(part).lacking.length, count, right)
+  }
+})
+
+const wordsOf = ({ creditorName, remittanceInformationUnstructured: text }) => [creditorName, text].join('/')
+
+test('a column that few rows fill takes the words of no row away', async () => {
+  const rare = ['Ida', 'Max', 'Eva', 'Tom']
+  for (const shops of [
+    ['Bakery', 'Grocer', 'Pharmacy'],
+    ['Bakery', 'Grocer', 'Pharmacy', 'Cinema', 'Florist', 'Butcher', 'Barber'],
+  ]) {
+    const shopOf = (i) => shops[i % shops.length]
+    const rows = Array.from({ length: 74 }, (_, i) => `2026-03-02,${shopOf(i)},-${i + 1}.50,${rare[i] ?? ''}`)
+    for (const heading of ['Remark', 'Notes', 'Memo', 'Payee']) {
+      const lines = [`Date,Caption,Amount,${heading}`, ...rows]
+      const { records } = await answering(['booked'], async (settled) => {
+        const result = await read(lines, { settled })
+        return { ...result, questions: result.part.questions }
+      })
+      assert.equal(records.length, 74, heading)
+      for (const [i, record] of records.entries()) {
+        assert.match(wordsOf(record), new RegExp(i < rare.length ? `${shopOf(i)}|${rare[i]}` : shopOf(i)), heading)
+      }
+    }
+  }
+})
+
+test('a cell that says that a payment has failed is asked about under any heading', async () => {
+  const others = Array.from({ length: 14 }, (_, i) => `2026-10-01,Tea,-0.00,Cup ${i}`)
+  for (const heading of ['Notes', 'Comment', 'Memo', 'Description', 'Type', 'Card', 'Other']) {
+    for (const word of ['Bounced', 'Declined']) {
+      for (const more of [[], ['2026-10-16,Inn,-18.00,'], others]) {
+        const lines = [`Date,Merchant,Amount,${heading}`, `2026-10-17,City Gym,-45.00,${word}`, ...more]
+        assert.equal((await read(lines)).doubts[0]?.text, word, lines.join('\n'))
+        assert.equal((await readWithChoice(lines, 'unbooked')).records.length, more.length)
+      }
+    }
+  }
+})
+
+test('an ordinary note is kept, and gets no question', async () => {
+  const { records } = await read([
+    'Date,Merchant,Amount,Notes',
+    '2026-10-16,Inn,-18.00,',
+    '2026-10-17,Florist,-45.00,Birthday',
+    '2026-10-18,Cab,-9.00,',
+  ])
+  assert.deepEqual(records.map(wordsOf), ['Inn/', 'Florist/Birthday', 'Cab/'])
+})
+
+test('a row with neither a date nor an amount is a title, and a row with one of them is reported', async () => {
+  for (const [row, want] of [
+    ['4111 **** **** 1234', []],
+    ['4111XXXXXXXX1234,Ana Lopez,', []],
+    ['4111 **** **** 1234,Cab,-9.00', ['date']],
+    ['2026-03-04,Cab,', ['amount']],
+    ['2026-13-45,Cab,nine', ['date']],
+  ]) {
+    const { part, amounts } = await read(purchases.toSpliced(2, 0, row))
+    const reasons = part.unread.map(({ reason }) => reason)
+    assert.deepEqual({ row, amounts, reasons }, { row, amounts: '-5.10 -18.00', reasons: want })
   }
 })

@@ -62,6 +62,13 @@ async function read(contents, answers = {}, remembered = {}) {
   }
 }
 
+/** Like read, and confirms a guessed encoding. */
+async function readAsGuessed(contents, answers) {
+  const result = await read(contents, answers)
+  const doubt = result.questions?.doubts?.find(({ kind }) => kind === 'encoding')
+  return doubt ? read(contents, { ...answers, settled: { [doubt.id]: doubt.choices[0] } }) : result
+}
+
 const ana = { profile: 'Ana' }
 
 /** What each sample must give. A line has the values of one record, without its id. */
@@ -149,7 +156,7 @@ for (const [name, text] of Object.entries(samples)) {
       Buffer.from(withoutBOM.replaceAll('€', '\x80'), 'latin1'),
     ]
     for (const variant of variants) {
-      assert.deepEqual((await read(variant, ana)).records, clean.records)
+      assert.deepEqual((await readAsGuessed(variant, ana)).records, clean.records)
     }
   })
 }
@@ -391,7 +398,7 @@ test('common layouts and encodings of banks are read', async () => {
   ]
   for (const { bytes, name } of encodingCases) {
     const long = `Date,Amount,Name\n${'2026-03-14,-1 EUR,Shop\n'.repeat(4000)}2026-03-15,-1 EUR,${bytes}`
-    assert.equal((await read(Buffer.from(long, 'latin1'))).records.at(-1).creditorName, name)
+    assert.equal((await readAsGuessed(Buffer.from(long, 'latin1'))).records.at(-1).creditorName, name)
   }
 })
 

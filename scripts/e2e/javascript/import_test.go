@@ -16,7 +16,7 @@ func TestJavaScriptClientImports(t *testing.T) {
 	testkit.Tool(t, "node")
 	for _, name := range []string{
 		"import.mjs", "import-formats.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-accounting.mjs",
-		"import-warnings.mjs",
+		"import-warnings.mjs", "import-repeats.mjs",
 	} {
 		e2e.Run(t, "apps/importer/test", nil, "node", name)
 	}

@@ -3,7 +3,8 @@
 // A strand is one of the holder's data folders. A shape is a type of record, such as "purchase".
 //
 // An import first stores a note with the ids that it will add to each month, and the ids that the vault already had.
-// The note is a file in the strand, so any device can undo the import, even an interrupted one.
+// The note is a file in the strand, so any device can undo the import, even an interrupted one. It also keeps the marks
+// of a bank's export (see importer/shared-day.js).
 import { fileName, isMonth, shapes } from '../../../../registry/client/js/shapes.js'
 import { planUndo } from './overlap.js'
 import { nameOf } from './parties.js'
@@ -23,7 +24,7 @@ import {
 import { filesOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../registry/client/js/index.js' */
-/** @import { Part } from '../../../importer/index.js' */
+/** @import { Part, Stored } from '../../../importer/index.js' */
 /** @import { Batch, Known } from '../../../importer/known.js' */
 /** @import { Ids, ImportedIds } from './overlap.js' */
 /** @import { Session } from './session.js' */
@@ -169,9 +170,40 @@ export class Import {
   }
 }
 
-/** @param {ImportedIds} noted */
-function encodeNote({ added, had }) {
-  const note = { v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) }
+/** An export is compared with the marks of this many earlier imports. */
+const markedImports = 3
+
+/**
+ * Gives the importer the holder's transactions.
+ * @param {Session} session
+ * @returns {Stored}
+ */
+export function storedTransactions(session) {
+  const shape = 'transaction'
+  const strands = strandsOf(session, shape)
+  return {
+    async records(source, month) {
+      const name = fileName(shape, month, source)
+      const files = await Promise.all(strands.map((strand) => readFile(session, { strand, name })))
+      return files.flatMap(({ records }) => records)
+    },
+    async marks(source) {
+      const lists = await Promise.all(strands.map((strand) => notesIn(session, strand)))
+      const notes = lists.flatMap((list) => list.filter((note) => note.source === source).slice(-markedImports))
+      /** @param {Note} note */
+      const marksOf = (note) =>
+        readNote(session, note).then(
+          ({ marks }) => marks,
+          (error) => (error?.key === 'error.import.note' ? [] : Promise.reject(error)), // a damaged one stops no import
+        )
+      return (await Promise.all(notes.map(marksOf))).flat()
+    },
+  }
+}
+
+/** @param {ImportedIds & { marks: string[] }} noted */
+function encodeNote({ added, had, marks }) {
+  const note = { v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had), ...(marks.length > 0 && { marks }) }
   return new Blob([JSON.stringify(note)], { type: 'application/json' })
 }
 
@@ -227,7 +259,7 @@ export async function unfinishedImports(session, notes) {
  * @param {Batch} batch
  * @param {string[]} names the note's name is appended to it
  */
-async function writeNote(session, strand, { shape, source, months, had }, names) {
+async function writeNote(session, strand, { shape, source, months, had, marks }, names) {
   // revertImport relies on the order of the notes, and the clocks of the holder's devices may differ.
   const now = Math.floor(session.now() * 1000)
   const earlier = await notesIn(session, strand)
@@ -238,7 +270,7 @@ async function writeNote(session, strand, { shape, source, months, had }, names)
   names.push(name)
   session.steps.begin('import', [...pendingImports(session), name])
   const files = await filesOf(session, strand)
-  await files.put(name, encodeNote({ added, had }), { isNew: true })
+  await files.put(name, encodeNote({ added, had, marks }), { isNew: true })
 }
 
 /**
@@ -258,7 +290,7 @@ async function notesIn(session, strand) {
 /**
  * @param {Session} session
  * @param {Note} note
- * @returns {Promise<ImportedIds & { name: string, version?: string }>}
+ * @returns {Promise<ImportedIds & { marks: string[], name: string, version?: string }>}
  */
 async function readNote(session, { strand, name }) {
   const files = await filesOf(session, strand)
@@ -272,7 +304,7 @@ async function readNote(session, { strand, name }) {
     /** @type {Ids} */
     const had = new Map(Object.entries(note.had))
     const isValid = note.v === 1 && [...added, ...had].every(([month, ids]) => isMonth(month) && Array.isArray(ids))
-    if (isValid) return { added, had, name, version }
+    if (isValid) return { added, had, marks: Array.from(note.marks ?? [], String), name, version }
   } catch {
     // The error below says what to do.
   }

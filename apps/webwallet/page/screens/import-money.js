@@ -4,12 +4,13 @@ import { revertImport } from '../model/import.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { pagedList } from '../ui/lists.js'
-import { card, facts, list, note, notice } from '../ui/parts.js'
+import { card, collapsible, facts, list, note, notice } from '../ui/parts.js'
 import { money, recordRow } from '../ui/records.js'
 import { date, t } from '../ui/text.js'
 import { joinWithDots } from '../ui/words.js'
 
 /** @import { Doubt, Part } from '../../../importer/index.js' */
+/** @import { Counts } from '../../../importer/known.js' */
 /** @import { Note } from '../model/import.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
@@ -47,9 +48,10 @@ function importerNote({ kind, file, row, text = '' }) {
  * @param {Doubt} doubt
  */
 export function doubtLocation({ kind, file, row, text, count = 1 }) {
+  if (kind === 'encoding') return t('import.doubt.encoding.hint', { file })
   return joinWithDots(
     t('import.row', { at: row, file }),
-    ['row', 'balance', 'currency', 'undated', 'unit', 'conversion', 'minus'].includes(kind) && text,
+    ['row', 'balance', 'currency', 'undated', 'unit', 'conversion', 'minus', 'day'].includes(kind) && text,
     count > 1 && t('import.row.alike', { count: count - 1 }),
   )
 }
@@ -61,14 +63,21 @@ export function largestPayments(part) {
   return [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
 }
 
+/** @param {Counts['pairs'][number]} pair */
+const pairRows = ([record, other]) => [
+  recordRow('transaction', record, { marks: t('import.pairs.new') }),
+  recordRow('transaction', other, { marks: t('import.pairs.earlier') }),
+]
+
 /**
  * Warns of payments that look like stored ones (alike, near), and of stored ones that the file does not have (lacking).
- * @param {{ alike?: number, near?: number, lacking?: Record<string, any>[] }} counts
+ * @param {Partial<Counts>} counts
  */
-export async function overlapWarnings({ alike = 0, near = 0, lacking = [] }) {
+export async function overlapWarnings({ alike = 0, near = 0, pairs = [], lacking = [] }) {
   return [
     alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
     near > 0 && notice('warning', t('import.near', { count: near })),
+    pairs.length > 0 && collapsible(t('import.pairs'), await pagedList(pairs, (batch) => batch.flatMap(pairRows))),
     lacking.length > 0 && [
       notice('warning', t('import.lacking', { count: lacking.length }), ' ', t('import.lacking.note')),
       await pagedList(lacking, (batch) => batch.map((record) => recordRow('transaction', record))),

@@ -255,8 +255,11 @@ function questionFields(part, questions, idPrefix, onChange) {
  * @param {OnChange} onChange
  */
 function doubtField(doubt, id, onChange) {
-  const { kind, text, currency, choices, answer } = doubt
-  const options = choices.map((value) => ({ value, label: t(`import.choice.${value}`, { currency }) }))
+  const { kind, text, currency, choices, samples, answer } = doubt
+  const options = choices.map((value, i) => ({
+    value,
+    label: samples ? joinWithDots(samples[i], value) : t(`import.choice.${value}`, { currency }),
+  }))
   options.unshift({ value: '', label: t('form.choose') })
 
   const value = answer ?? ''

@@ -2,7 +2,7 @@
 // import-preview.js.
 // An export is a file of the holder's data from a bank or a service. A part is its records of one type ("shape").
 import { Refusal } from '../../../../registry/client/js/index.js'
-import { Import, listImports, unfinishedImports } from '../model/import.js'
+import { Import, listImports, storedTransactions, unfinishedImports } from '../model/import.js'
 import { Problem } from '../model/problem.js'
 import { button, form, stoppable } from '../ui/actions.js'
 import { h, replaceOrHide } from '../ui/dom.js'
@@ -147,7 +147,8 @@ export function createFlow(session, files, next, signal) {
       const onProgress = (done, total) =>
         showProgress?.(t('import.reading', { percent: Math.floor((100 * done) / (total || 1)) }))
       const { answers, remembered } = flow
-      return readExport(files, { answers, remembered, signal: readSignal, onProgress }).catch(rethrowAsProblem)
+      const stored = storedTransactions(session)
+      return readExport(files, { answers, remembered, stored, signal: readSignal, onProgress }).catch(rethrowAsProblem)
     },
     ask: (found) => show(questionScreen(flow, found)),
     change: (found) => show(questionScreen(flow, found, { showAll: true })),

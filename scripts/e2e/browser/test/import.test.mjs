@@ -134,7 +134,7 @@ function assertOnlyRecords(requests) {
         count++
       }
     } else if (method === 'PUT' && url.includes('/imports/')) {
-      assert.match(body, /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}\}$/)
+      assert.match(body, /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}(,"marks":\[("[\d-]{10} [\w-]{2}",?)+\])?\}$/)
     } else {
       assert.doesNotMatch(all, /Coffee \d|Bakery/, `${method} ${url}`)
     }
@@ -319,6 +319,8 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await phone.page.getByLabel(msg('import.column.name')).selectOption('')
   await press(phone, msg('continue'))
   await waitForText(phone, msg('import.alike', { count: 2 }))
+  await phone.page.getByText(msg('import.pairs')).click()
+  assert.equal(await phone.page.getByText(msg('import.pairs.earlier'), { exact: true }).count(), 2)
 
   assert.equal(assertOnlyRecords(await sent()), 13 + 2 + 2 + 4) // the last import wrote two files anew
 })
@@ -400,6 +402,32 @@ test('she imports a workbook with an unknown status and damaged letters', async 
 
   await checkScreen(phone.page, 'import-workbook')
   await confirmImport(phone, 2)
+})
+
+test('she picks a spelling, and keeps an equal payment from the next export', async () => {
+  const phone = await newPhone()
+  await createPassport(phone)
+  await followLink(phone, msg('import.title'))
+
+  // The shop's name is in Windows-1254.
+  const file = (id) => Buffer.from(`ID,Date,Text,Amount EUR\n${id},2026-03-03,Al\xfd\xfeveri\xfe,-3.10`, 'latin1')
+  await readExport(phone, file(5002))
+  await phone.page.getByLabel(msg('import.doubt.encoding')).selectOption({ label: 'Alışveriş · windows-1254' })
+  await answerSign(phone)
+  await checkScreen(phone.page, 'import-encoding')
+  await press(phone, msg('continue'))
+  await confirmImport(phone, 1)
+
+  await press(phone, msg('import.more'))
+  await readExport(phone, file(5003))
+  await answerSign(phone)
+  await waitForText(phone, '2026-03-03 · Alışveriş · -3.10')
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.import.open'))
+  await checkScreen(phone.page, 'import-shared-day')
+  await phone.page.getByLabel(msg('import.doubt.day')).selectOption('payment')
+  await press(phone, msg('continue'))
+  await confirmImport(phone, 1)
 })
 
 test('she corrects a currency, and keeps a payment that is called a balance', async () => {

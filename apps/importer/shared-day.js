@@ -1,0 +1,119 @@
+// Tells apart the equal payments of two exports that meet on one day.
+//
+// Some banks export only what is new since the last download. A payment from before the download and an equal one from
+// after it get the same id, as if the second export repeated the first. Records have neither a balance nor a row's
+// number, so an import also leaves marks: short hashes of the rows of its first and last day. The holder is asked if an
+// export shares only one such day with earlier ones, and lacks a record or a mark of that day.
+import { entryDoubt } from './statement.js'
+import { digest, idParts, numberedId } from './tally.js'
+
+/** @import { Entry } from './bank.js' */
+/** @import { DataRecord } from './index.js' */
+/** @import { Tally } from './tally.js' */
+
+/** @typedef {{entry: Entry, record: DataRecord}} Payment */
+
+/**
+ * The day and 12 bits of the row, which are too few to reveal a balance. The file's encoding does not change them.
+ * @param {Payment} payment
+ */
+function markOf({ entry: { cells = [] }, record }) {
+  const text = cells.join('').replace(/[^a-z\d]/gi, '')
+  return `${record.bookingDate} ${digest(text).slice(-2)}`
+}
+
+/**
+ * Asks about the first and the last day of a file, and changes the ids of the payments that the holder calls new.
+ * @param {Payment[]} payments of one file, which the tally does not have yet
+ * @param {string} source
+ * @param {Tally} tally
+ */
+export async function settleSharedDays(payments, source, tally) {
+  // The bank's own reference is part of an id, and leaves no doubt.
+  if (payments.every(({ entry }) => entry.reference)) return
+
+  const days = [...new Set(payments.map(({ record }) => record.bookingDate))].sort()
+  /** @param {string} [day] */
+  const paymentsOn = (day) => payments.filter(({ record }) => record.bookingDate === day)
+  const ends = new Map([
+    [days[0], days[1]],
+    [days[days.length - 1], days[days.length - 2]],
+  ])
+
+  for (const [day, innerDay] of ends) {
+    const own = paymentsOn(day)
+    const earlierIds = await idsOn(day, source, tally)
+    const equal = own.find(({ entry, record }) => !entry.reference && earlierIds.has(record.id))
+    if (!equal || tally.hasSheetDoubt) continue
+
+    const innerIds = innerDay ? await idsOn(innerDay, source, tally) : new Set()
+    const overlapsFurther = paymentsOn(innerDay).some(({ record }) => innerIds.has(record.id))
+    if (overlapsFurther || (await repeatsDay(own, earlierIds, source, tally))) continue
+
+    // An answer holds only for these earlier records, so a second import of the file cannot add its payments again.
+    const id = `day:${day}-${digest([...earlierIds, ...own.map(markOf)].sort().join()).slice(-3)}`
+    const answer = tally.addDoubt({ ...entryDoubt('day', equal.entry, ['payment', 'repeat']), id })
+    if (answer !== 'payment') continue
+
+    numberAfter(earlierIds, own)
+    tally.continuedDays.add(day)
+  }
+
+  for (const day of ends.keys()) {
+    for (const payment of paymentsOn(day)) {
+      if (payment.entry.cells) tally.marks.add(markOf(payment))
+    }
+  }
+}
+
+/**
+ * The ids of a day in the stored records, and in the earlier files of this import.
+ * @param {string} day
+ * @param {string} source
+ * @param {Tally} tally
+ */
+async function idsOn(day, source, { run, records, spans, files }) {
+  const stored = (await run.stored?.records(source, day.slice(0, 7))) ?? []
+  const isInEarlierFile = spans.slice(0, files.length - 1).some(([from, to]) => from <= day && day <= to)
+  /** @type {Set<string>} */
+  const ids = new Set()
+  for (const record of isInEarlierFile ? [...stored, ...records.values()] : stored) {
+    if (record?.bookingDate === day) ids.add(record.id)
+  }
+  return ids
+}
+
+/**
+ * Whether a file has all that earlier exports had of a day.
+ * @param {Payment[]} own the file's payments of that day
+ * @param {Set<string>} earlierIds
+ * @param {string} source
+ * @param {Tally} tally
+ */
+async function repeatsDay(own, earlierIds, source, tally) {
+  const ids = new Set(own.map(({ record }) => record.id))
+  if ([...earlierIds].some((id) => !ids.has(id))) return false
+
+  const day = own[0].record.bookingDate
+  const marks = new Set(own.map(markOf))
+  const earlierMarks = [...((await tally.run.stored?.marks(source)) ?? []), ...tally.marks]
+  return earlierMarks.every((mark) => !mark.startsWith(day) || marks.has(mark))
+}
+
+/**
+ * Gives payments the ids that they would have in one export of the whole day.
+ * @param {Set<string>} earlierIds
+ * @param {Payment[]} payments
+ */
+function numberAfter(earlierIds, payments) {
+  /** @type {Map<string, number>} */
+  const highest = new Map()
+  for (const { hash, number } of Array.from(earlierIds, idParts)) {
+    highest.set(hash, Math.max(number, highest.get(hash) ?? 0))
+  }
+
+  for (const { entry, record } of payments) {
+    const { hash, number } = idParts(record.id)
+    if (!entry.reference) record.id = numberedId(hash, number + (highest.get(hash) ?? 0))
+  }
+}

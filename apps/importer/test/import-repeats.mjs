@@ -1,0 +1,163 @@
+// Imports one export after another: each payment is stored once, or the holder is asked.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { readExport } from '../index.js'
+import { Known } from '../known.js'
+import { forEveryLayout } from './import-answers.js'
+import { ofxFile } from './formats.js'
+
+/** The transactions and marks of one account, as a wallet or a folder keeps them. */
+class Account {
+  records = []
+  marks = []
+
+  /** Compares files with the stored records. `doubts` has the unanswered ones. */
+  async read(files, answers) {
+    const inMonth = (month) => this.records.filter(({ bookingDate }) => bookingDate.startsWith(month))
+    const stored = { records: async (_, month) => inMonth(month), marks: async () => this.marks }
+    const options = {
+      stored,
+      answers: forEveryLayout({ sign: 'received', currency: 'EUR', account: 'main', ...answers }),
+    }
+    const blobs = [files].flat().map((file) => new Blob([file]))
+    const [part] = (await readExport(blobs, options)).parts
+
+    const known = new Known()
+    for (const record of this.records) {
+      known.add({ shape: 'transaction', month: record.bookingDate.slice(0, 7), source: part.source }, [record])
+    }
+    const { counts, batches } = known.compare([part])
+    const doubts = (part.questions.doubts ?? []).filter(({ answer }) => !answer)
+    return { ...counts.get(part), batches, doubts }
+  }
+
+  /** Stores files that need no further answer. */
+  async store(files, answers) {
+    const result = await this.read(files, answers)
+    assert.deepEqual(result.doubts, [])
+    for (const { months, marks } of result.batches) {
+      this.records.push(...[...months.values()].flat())
+      this.marks.push(...marks)
+    }
+    return result
+  }
+
+  /** Stores files that get one question about a day. */
+  async storeWith(choice, files) {
+    const { doubts, fresh } = await this.read(files)
+    assert.deepEqual({ kinds: doubts.map(({ kind }) => kind), fresh }, { kinds: ['day'], fresh: 0 })
+
+    const answers = { settled: { [doubts[0].id]: choice } }
+    return { answers, ...(await this.store(files, answers)) }
+  }
+
+  get ids() {
+    return this.records.map(({ id }) => id).sort()
+  }
+}
+
+async function accountWith(files, answers) {
+  const account = new Account()
+  await account.store(files, answers)
+  return account
+}
+
+const table = (...rows) => ['Transaction ID,Date,Description,Amount,Balance', ...rows].join('\n')
+const salary = '5001,2026-03-02,Salary,900.00,1000.00'
+const morning = '5002,2026-03-03,Kiosk,-3.10,996.90'
+const evening = '5003,2026-03-03,Kiosk,-3.10,993.80'
+const rent = '5004,2026-03-05,Rent,-400.00,593.80'
+const earlier = table(salary, morning)
+const later = table(evening, rent)
+const whole = table(salary, morning, evening, rent)
+
+test('equal payments of two exports that meet on a day get the ids of one whole export', async () => {
+  const { ids } = await accountWith(whole)
+  for (const [first, second] of [
+    [earlier, later],
+    [later, earlier],
+  ]) {
+    const account = await accountWith(first)
+    const { alike, lacking } = await account.storeWith('payment', second)
+    assert.deepEqual({ ids: account.ids, alike, lacking }, { ids, alike: 0, lacking: [] })
+
+    for (const again of [first, second, whole]) {
+      const { fresh, lacking } = await account.store(again)
+      assert.deepEqual({ fresh, lacking }, { fresh: 0, lacking: [] })
+    }
+
+    const together = new Account()
+    await together.storeWith('payment', [first, second])
+    assert.deepEqual(together.ids, ids)
+  }
+})
+
+test('a payment that the holder calls a repeat is stored once', async () => {
+  const account = await accountWith(earlier)
+  assert.equal((await account.storeWith('repeat', later)).fresh, 1)
+})
+
+test('the answer about a day does not add the same payment in a second import', async () => {
+  const account = await accountWith(earlier)
+  const { answers, fresh } = await account.storeWith('payment', table(evening))
+  assert.equal(fresh, 1)
+  assert.equal((await account.read(table(evening), answers)).fresh, 0)
+})
+
+test('an export that repeats the shared day, or has no equal payment on it, gets no question', async () => {
+  for (const [second, want] of [
+    [table(morning), 0],
+    [table(morning, evening, rent), 2],
+    [table(evening.replace('Kiosk', 'Bakery'), rent), 2],
+    [whole, 2],
+  ]) {
+    for (const hasMarks of [true, false]) {
+      const account = await accountWith(earlier)
+      if (!hasMarks) account.marks = []
+      assert.equal((await account.store(second)).fresh, want, second)
+    }
+  }
+})
+
+test('without marks or row numbers, an export is asked about if it lacks a payment of the shared day', async () => {
+  const account = await accountWith('Date,Text,Amount\n2026-03-03,Tea,-2.00\n2026-03-03,Bus,-2.80')
+  account.marks = []
+  const { fresh, alike, lacking } = await account.storeWith('payment', 'Date,Text,Amount\n2026-03-03,Bus,-2.80')
+  assert.deepEqual({ fresh, alike, lacking }, { fresh: 1, alike: 0, lacking: [] })
+})
+
+test("the bank's own references need no question", async () => {
+  const bus = ['DEBIT', 3, -2.8, 'Bus', 'b']
+  const account = await accountWith(ofxFile([['DEBIT', 3, -2, 'Tea', 'a'], bus]))
+  assert.equal((await account.store(ofxFile([bus, bus.with(4, 'c')]))).fresh, 1)
+})
+
+const twoDigits = (number) => String(number).padStart(2, '0')
+
+test('the same fare on each day of a year is no double, however the dates are written', async () => {
+  for (const dateOf of [(month, day) => `2025-${month}-${day}`, (month, day) => `${day}/${month}/2025`]) {
+    const account = new Account()
+    for (let month = 1; month <= 12; month++) {
+      const rows = Array.from({ length: 26 }, (_, i) => `${dateOf(twoDigits(month), twoDigits(i + 1))},Bus,-2.80`)
+      const { fresh, pairs } = await account.store(['Date,Text,Amount', ...rows].join('\n'))
+      assert.deepEqual({ month, fresh, pairs }, { month, fresh: 26, pairs: [] })
+    }
+  }
+})
+
+test('payments that were stored with day and month swapped are named', async () => {
+  const short = 'Date,Text,Amount\n02/03/2026,Tea,-2.00\n04/03/2026,Inn,-18.00'
+  const long = `${short}\n14/03/2026,Cab,-9.00\n15/03/2026,Gym,-30.00\n16/03/2026,Rent,-700.00`
+  const account = await accountWith(short, { dateOrder: 'mdy' })
+  for (const [file, want] of [
+    [short, { alike: 2, near: 0 }],
+    [long, { alike: 0, near: 2 }],
+  ]) {
+    const { alike, near, pairs } = await account.read(file, { dateOrder: 'dmy' })
+    assert.deepEqual({ alike, near }, want)
+    assert.deepEqual(
+      pairs.map((pair) => pair.map(({ bookingDate }) => bookingDate).join(' ')),
+      ['2026-03-02 2026-02-03', '2026-03-04 2026-04-03'],
+    )
+  }
+})
