@@ -73,12 +73,13 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
 // startDesk runs dcann org desk, and returns its link.
-func startDesk(t testing.TB, registry, dir, address string) (link string, stop func()) {
+func startDesk(t testing.TB, registry, dir, address string, flags ...string) (link string, stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan string)
 	go func() {
 		var output strings.Builder
-		run(ctx, []string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, nil, &output, &output, nil)
+		args := append([]string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, flags...)
+		run(ctx, args, nil, &output, &output, nil)
 		ended <- output.String()
 	}()
 

@@ -186,6 +186,18 @@ test(
     await click('link', 'Central Bank')
     await page.getByText('CHANGED, was "Kino Central"').waitFor()
     await checkScreen(page, 'desk-changed')
+
+    // Enter chooses no decision, also on a page that lacks the button for checking a domain.
+    const created = await dcann(['org', 'create', '--rotation', 'applicant.pem', '--name', 'Nomad', '--role', 'recipient'])
+    await page.goto(`${deskLink()}application?id=${created.stdout.trim()}`)
+    await page.getByLabel('each warning').check()
+    await page.getByLabel('each warning').press('Enter')
+    await page.getByLabel('Private note').fill('Who are you?')
+    await click('button', 'Request documents')
+    await page.getByRole('link', { name: 'Approved (0)' }).waitFor()
+    await page.getByRole('status').getByRole('link', { name: 'Nomad' }).click()
+    await page.getByText('Who are you?').waitFor()
+    assert.equal(await page.getByText('Approved', { exact: true }).count(), 0)
   },
   { testbed: false },
 )

@@ -147,7 +147,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 		epoch = v.Accreditation.Epoch + 1
 	}
 	decision := v.Asked.Decide(verdict, epoch, v.Warnings())
-	if v.hasSaved(decision) { // the form was sent twice
+	if r.PostForm.Has("verdict") && v.hasSaved(decision) { // the form was sent twice
 		return showSaved(w, v.ID)
 	}
 
@@ -186,9 +186,9 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	approved := verdict == accreditation.Approved
 	deceptive := accreditation.CheckName(v.Name)
 	switch {
-	case v.Waits == "" && (!approved || v.Unapproved() == nil):
+	case v.Waits == "" && (!approved || v.Alarm() == nil):
 		return "This organisation has nothing awaiting a decision."
-	case verdict != "" && !verdict.Known():
+	case !form.Has("verdict") || verdict != "" && !verdict.Known():
 		return "Choose one of the decisions below."
 	case len([]rune(v.Typed)) > maxNote:
 		return fmt.Sprintf("The note is too long. Shorten it to %d characters.", maxNote)

@@ -17,42 +17,27 @@ import (
 type row struct {
 	accreditation.Entry
 	Notes []note
+
+	reopened bool // it waits although it is declined: see setNotes
 }
 
 // Decided returns the newest note if it is about the application as it is now. If nothing waits, it returns that of
-// Unapproved. Otherwise the verdict is empty.
+// Alarm. Otherwise the verdict is empty.
 func (r *row) Decided() note {
 	if len(r.Notes) > 0 && r.Notes[0].about(&r.Entry) {
 		return r.Notes[0]
 	}
-	if n := r.Unapproved(); n != nil && r.Waits == "" {
+	if n := r.Alarm(); n != nil && r.Waits == "" {
 		return *n
 	}
 	return note{}
 }
 
 // toSign reports whether the row's decision waits for a signature.
-func (r *row) toSign() bool { return r.Waits != "" && r.Decided().NeedsSignature() }
-
-// Unapproved returns her last decision on an application that is in force although that decision is no approval, or nil.
-// An approval confirms the whole record, so it settles all earlier applications.
-func (r *row) Unapproved() *note {
-	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
-	for i, n := range r.Notes {
-		switch {
-		case i > 0 && n.Head == r.Notes[i-1].Head && n.Accreditation == r.Notes[i-1].Accreditation: // she has decided it again
-		case n.Accreditation.Since > r.Accreditation.Since: // the note is newer than the registry's list
-		case n.Verdict == accreditation.Approved || r.Accreditation.Status != registry.OrgActive:
-			return nil
-		case n.Accreditation.Status == registry.OrgActive:
-			if slices.ContainsFunc(n.Uses, accredited) {
-				return &n
-			}
-		case accreditation.IsApplicant(n.Accreditation) || n.aboutIdentityOf(&r.Entry): // otherwise it has reverted its change
-			return &n
-		}
-	}
-	return nil
+func (r *row) toSign() bool {
+	n := r.Decided()
+	isInForce := r.reopened && n.Verdict == accreditation.Declined
+	return r.Waits != "" && n.NeedsSignature() && !isInForce
 }
 
 // StillInFile returns a decision that she has changed since it went into a file, or nil.
@@ -73,9 +58,9 @@ func (r *row) Overtaken() bool {
 }
 
 // settled reports whether the page has nothing to show of an organisation.
-func (r *row) settled() bool { return r.Waits == "" && r.Unapproved() == nil }
+func (r *row) settled() bool { return r.Waits == "" && r.Alarm() == nil }
 
-// rows returns what waits and what is in force without the clerk's approval, oldest first, without look-alikes.
+// rows returns what waits and what is in force against the clerks' decision, oldest first, without look-alikes.
 func (d *Desk) rows(l *listing) ([]*row, error) {
 	rows := make([]*row, len(l.open))
 	for i, e := range l.open {
@@ -114,7 +99,7 @@ func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
 
 	var sent []registry.ID
 	for _, row := range rows {
-		if row.toSign() && !row.Decided().Saved.IsZero() {
+		if row.Waits != "" && row.isInFile() {
 			sent = append(sent, row.ID)
 		}
 	}
@@ -161,7 +146,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	saved := savedIn(rows, q.Get("saved"))
-	unapproved := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Unapproved() == nil })
+	alarms := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Alarm() == nil })
 	if len(words) == 0 {
 		rows = slices.DeleteFunc(rows, func(row *row) bool { return row.Decided().Verdict != verdict })
 	} else if rows, err = d.search(l, rows, words); err != nil {
@@ -175,7 +160,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 
 	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "ToSign": toSign, "Saved": saved,
 		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows),
-		"Unapproved": unapproved, "List": d.cache.status(l)})
+		"Alarms": alarms, "List": d.cache.status(l)})
 }
 
 // refresh waits for a fresh list, and then redirects to it. So reloading that list does not start another scan.
@@ -218,8 +203,13 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	for i, row := range rows {
 		n := row.Decided()
 		alert := ""
-		if row.Unapproved() != nil {
+		switch {
+		case row.unapproved() != nil:
 			alert = "accredited without your approval"
+		case row.Alarm() != nil:
+			alert = "an earlier decision is in force, not your last one"
+		case n.EndsGrants():
+			alert = "approved as sold, which ends all the permissions that people have given it"
 		}
 		entries[i] = &row.Entry
 		cells[row.ID] = []string{string(n.Verdict), n.Note, alert}
@@ -254,7 +244,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	for _, row := range rows {
 		n := row.Decided()
 		n.Public = n.Public && row.toSign()
-		if n.Verdict == "" || !row.toSign() && d.now().Sub(n.At) > reportedFor {
+		if n.Verdict == "" || !row.toSign() && (n.NeedsSignature() || d.now().Sub(n.At) > reportedFor) {
 			continue
 		}
 

@@ -76,11 +76,13 @@ func notesIn(tx *bolt.Tx, id registry.ID) (all []note, _ error) {
 
 // fill gives each row its notes.
 func (s notes) fill(rows ...*row) error {
-	return s.db.View(func(tx *bolt.Tx) (err error) {
+	return s.db.View(func(tx *bolt.Tx) error {
 		for _, r := range rows {
-			if r.Notes, err = notesIn(tx, r.ID); err != nil {
+			all, err := notesIn(tx, r.ID)
+			if err != nil {
 				return err
 			}
+			r.setNotes(all)
 		}
 		return nil
 	})

@@ -14,7 +14,8 @@ import (
 func (d *Desk) search(l *listing, open []*row, words []string) ([]*row, error) {
 	var settled []*row
 	err := d.notes.each(func(id registry.ID, all []note) {
-		r := &row{Entry: lastEntry(l, id, all), Notes: all}
+		r := &row{Entry: lastEntry(l, id, all)}
+		r.setNotes(all)
 		if r.settled() && r.matches(words) {
 			settled = append(settled, r)
 		}
