@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
@@ -49,6 +50,19 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestHomePageGivesEachReasonItsOwnLine(t *testing.T) {
+	var page strings.Builder
+	health := readiness.Report{Problem: "it waits for a majority; and this node is slow; this node cannot reach n1, n2"}
+	if err := indexTemplate.Execute(&page, indexPage{Health: health}); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"} {
+		if !strings.Contains(page.String(), "<bdi>"+line+"</bdi></p>") {
+			t.Errorf("no line %q in\n%s", line, &page)
+		}
+	}
 }
 
 func TestHomePageExampleIsValidAndAbsent(t *testing.T) {

@@ -334,6 +334,20 @@ func TestLostVotersAndLeaderless(t *testing.T) {
 		awaitLost(false, "n3")
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		awaitLost(true, "n2", "n3")
+
+		// After a restart, the count agrees at once with the reason why the node is not ready.
+		f.server("n1").crash(vfs.CrashCloneCfg{})
+		f.server("n1").start()
+		testkit.Eventually(t, "a cause that names both", func() bool {
+			if n1 = f.server("n1").node(); n1 == nil {
+				return false
+			}
+			cause := n1.networkCause()
+			return strings.Contains(cause, "n2") && strings.Contains(cause, "n3")
+		})
+		if _, lost := n1.LostVoters(); len(lost) != 2 {
+			t.Errorf("after a restart: lost %v, want n2 and n3", lost)
+		}
 	})
 }
 

@@ -64,14 +64,20 @@ func (c *Cluster) PeerWarning() string {
 	return c.describeOutages(names, c.cfg.ReportWait)
 }
 
-// LostVoters returns the number of voters, and the names of those that have answered no call for Config.ReportWait.
+// LostVoters returns the number of voters, and the names of those that have answered no call for Config.ReportWait. While
+// this node lacks a leader's data, any outage counts, as it does in the networkCause.
 func (c *Cluster) LostVoters() (total int, lost []string) {
+	minimum := c.cfg.ReportWait
+	if c.freshness.checkBounded() != nil {
+		minimum = 0
+	}
+
 	for _, member := range c.raft.Members().Servers {
 		if member.Suffrage != raft.Voter {
 			continue
 		}
 		total++
-		if lasted, err := c.others.Outage(string(member.ID)); err != nil && lasted >= c.cfg.ReportWait {
+		if lasted, err := c.others.Outage(string(member.ID)); err != nil && lasted >= minimum {
 			lost = append(lost, string(member.ID))
 		}
 	}

@@ -3,13 +3,13 @@ package explorer
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
-	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -34,7 +34,20 @@ func scanLapsed(ctx context.Context, node *client.Client, typed string) ([]wire.
 		return nil, nil
 	}
 
-	queries := append(exactQueries(typed), wire.OrganisationQuery{Name: typed}) // a node lists a name's exact matches first
+	queries := exactQueries(typed)
+	starts := []string{nameStart(typed)} // a node lists a name's exact matches first
+	if queries == nil {
+		starts = append(starts, withOtherArticle(typed))
+		if end := strings.IndexAny(starts[0], " .,"); end > 0 { // the punctuation after the first word may differ
+			starts = append(starts, starts[0][:end])
+		}
+	}
+	for _, start := range starts {
+		if start != "" {
+			queries = append(queries, wire.OrganisationQuery{Name: start})
+		}
+	}
+
 	found := make([][]wire.Record, len(queries))
 	var requests errgroup.Group
 	for i, q := range queries {
@@ -60,5 +73,5 @@ func hasName(o wire.Record, name string) bool {
 	var record struct {
 		Name string `json:"name"`
 	}
-	return wire.Decode(o.Record, &record) == nil && names.Fold(record.Name) == names.Fold(name)
+	return wire.Decode(o.Record, &record) == nil && sameName(record.Name, name)
 }

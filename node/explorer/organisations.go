@@ -125,7 +125,7 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 	}
 
 	var claimed []wire.Record
-	for _, o := range slices.Concat(said.exact.Organisations, said.listed.Organisations, said.lapsed) {
+	for _, o := range slices.Concat(said.exact.Organisations, said.listed.Organisations, said.byArticle, said.lapsed) {
 		if !slices.ContainsFunc(claimed, func(other wire.Record) bool { return other.ID == o.ID }) {
 			claimed = append(claimed, o)
 		}
@@ -169,6 +169,7 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 // matches are what one node says to a search.
 type matches struct {
 	exact, listed wire.OrganisationPage
+	byArticle     []wire.Record // their names have "The" and the search does not, or the other way round
 	lapsed        []wire.Record
 }
 
@@ -186,8 +187,18 @@ func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.Organisa
 			return err
 		})
 	}
+	if other := withOtherArticle(q.Name); other != "" && q.After == "" {
+		scans.Go(func() error {
+			page, err := node.Organisations(ctx, wire.OrganisationQuery{Status: q.Status, Name: other, Limit: q.Limit})
+			if err == nil {
+				found.byArticle = page.Organisations
+			}
+			return err
+		})
+	}
 	scans.Go(func() (err error) {
 		sorted := q
+		sorted.Name = nameStart(q.Name)
 		sorted.ByName = q.Name == "" // a search for a name has that order anyway
 		found.listed, err = e.scan(ctx, node, sorted)
 		return err

@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -46,7 +47,7 @@ func (e *Explorer) unproved(ctx context.Context, c country) string {
 
 // find answers the search field, which takes an identifier, or an organisation's name, domain or LEI.
 func (e visit) find(ctx context.Context, typed, before string) page {
-	id, err := input.ID(withoutURLParts(typed))
+	id, err := input.ID(firstID(typed))
 	if err == nil {
 		return e.lookUp(ctx, id, before, false)
 	}
@@ -60,16 +61,16 @@ func (e visit) find(ctx context.Context, typed, before string) page {
 	return e.search(ctx, name)
 }
 
-// withoutURLParts returns the identifier in a key's ID, such as "did:dcann:…#sign-1", or in its percent-encoded form.
-func withoutURLParts(typed string) string {
-	if decoded, err := url.PathUnescape(typed); err == nil {
-		typed = decoded
-	}
-	if end := strings.IndexAny(typed, "#?"); end >= 0 {
-		return typed[:end]
-	}
-	return typed
+// firstID returns the first identifier in a pasted text, such as a link, a key's ID or a line of JSON. Without one, it returns
+// the text.
+func firstID(typed string) string {
+	return cmp.Or(wholeID.FindString(encodedColon.ReplaceAllString(typed, ":")), typed)
 }
+
+var (
+	wholeID      = regexp.MustCompile(`(?i)did:dcann:[a-z]{2}:bciq[a-z2-7]{52}\b`)
+	encodedColon = regexp.MustCompile(`(?i)%(25)?3a`)
+)
 
 var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4})`)
 

@@ -20,7 +20,7 @@ func TestPageShowsHowFarAMoveIs(t *testing.T) {
 	}{
 		"begun by a weak key":        {registry.Active, tomorrow, ">active, and moving to XA<", true},
 		"begun by the strongest key": {registry.Active, 0, ">active, and moving to XA<", false},
-		"ended":                      {registry.Moved, 0, ">moved to XA<", false},
+		"left, and not arrived":      {registry.Moved, 0, ">on its way to XA.", false},
 	} {
 		content := recordPage{Result: &resolver.Result{Kind: registry.Passport, Status: test.status, To: "xa", FinalAt: test.finalAt}}
 		var shown strings.Builder

@@ -52,7 +52,7 @@ func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
 
 // A page has five seconds, so a search at a slow registry cannot send its requests one after another.
 func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
-	const requests = 4 // for a domain and for a name, among the accredited organisations and among all
+	const requests = 6 // for a domain with and without www. and for a name, among the accredited organisations and among all
 	var arrived atomic.Int32
 	var queries sync.Map // a hedge repeats a query, and must not count
 	allArrived := make(chan struct{})

@@ -131,9 +131,40 @@ func TestExplorerFindsLapsedOrganisationsByExactMatch(t *testing.T) {
 		a.explore("vau", "Vault Two", "!Revoked")
 		a.explore("pending.example", "No results")
 
-		// A key's ID and an encoded identifier lead to the record.
-		a.explore(id+"#sign-1", "Status Revoked")
-		a.explore(url.QueryEscape(id), "Status Revoked")
+		// Any text with the whole identifier leads to the record.
+		for _, pasted := range []string{id + "#sign-1", url.QueryEscape(id), id + "/", `{"id":"` + id + `","seq":1}`,
+			"https://xz.example/explorer/record?id=" + url.QueryEscape(id) + "&before=2", "https://xz.example/v1/records/" + id + "/jwks"} {
+			a.explore(pasted, "Status Revoked")
+		}
+		browse(t, a.registryProxy.URL+"/explorer/record?id="+id+"a", nil, http.StatusBadRequest, "Invalid identifier")
+	})
+}
+
+func TestExplorerFindsOrganisationsAsPeopleTypeThem(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const lei = "529900T8BM49AURSDO55"
+		a := newApplicants(t)
+		faraway := a.apply("The Faraway Vault Ltd.", "--domain", "www.xn--bcher-kva.example", "--lei", lei)
+		mary := a.apply("St. Mary Storage", "--domain", "mary.example")
+
+		for _, status := range []string{"active", "suspended"} {
+			a.setStatus(faraway, status)
+			a.setStatus(mary, status)
+			a.mustRun("prove", mary)
+			for _, typed := range []string{"Faraway Vault Ltd", "the faraway vault ltd", "bücher.example", "https://www.Bücher.example/shop",
+				"LEI " + lei, "lei: " + strings.ToLower(lei)} {
+				a.explore(typed, "The Faraway Vault Ltd.", "!St. Mary")
+			}
+			for _, typed := range []string{"St. Mary Storage.", "The St. Mary Storage", "www.mary.example", "mary.example."} {
+				a.explore(typed, "!No results", "!Faraway")
+			}
+			if status == "active" {
+				a.explore("Faraway", "The Faraway Vault Ltd.")
+			}
+		}
+
+		a.explore("St Mary Storage", "St. Mary Storage Suspended")
+		a.explore("Faraway", "No results")
 	})
 }
 

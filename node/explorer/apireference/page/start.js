@@ -161,20 +161,46 @@ const adaptOnLoad = {
  */
 
 /**
- * Returns the groups with their operations whose path or summary has the phrase. Swagger UI itself searches only the groups' names.
+ * Returns the groups with their operations whose path or summary has each word of the phrase. If there is none, it also
+ * searches the descriptions. Swagger UI itself searches only the groups' names.
  * @param {Entries} groups
  * @param {string} phrase
  */
 function opsFilter(groups, phrase) {
-  /** @param {Entry} entry */
-  const matches = (entry) => {
-    const text = `${entry.get('path')} ${entry.getIn(['operation', 'summary'])}`
-    return text.toLowerCase().includes(phrase.trim().toLowerCase())
+  const words = phrase.toLowerCase().split(/\s+/)
+
+  /** @param {string[]} fields of an operation */
+  const search = (...fields) => {
+    /** @param {Entry} entry */
+    const matches = (entry) => {
+      const texts = [entry.get('path'), ...fields.map((field) => entry.getIn(['operation', field]))]
+      const text = texts.join(' ').toLowerCase().replaceAll('look up', 'look up lookups')
+      return words.every((word) => text.includes(word))
+    }
+
+    return groups
+      .map((group) => group.update('operations', (/** @type {Entries} */ all) => all.filter(matches)))
+      .filter((group) => group.get('operations').size > 0)
   }
 
-  return groups
-    .map((group) => group.update('operations', (/** @type {Entries} */ all) => all.filter(matches)))
-    .filter((group) => group.get('operations').size > 0)
+  const found = search('summary')
+  return found.size > 0 ? found : search('summary', 'description', 'operationId', 'tags')
+}
+
+/** Replaces Swagger UI's message for an empty list, which says that the API has no operations. */
+const sayNoMatches = {
+  wrapComponents: {
+    /**
+     * @param {unknown} list the original component
+     * @param {{React: {createElement: Function}, specSelectors: {taggedOperations: () => Entries}}} system
+     */
+    operations:
+      (list, { React, specSelectors }) =>
+      (/** @type {object} */ props) =>
+        specSelectors.taggedOperations().size > 0
+          ? React.createElement(list, props)
+          : React.createElement('p', { role: 'status' }, 'No matches'),
+  },
 }
 
 /** Labels the search field, which Swagger UI calls a filter by tag. */
@@ -188,7 +214,7 @@ const startSwaggerUI = Reflect.get(window, 'SwaggerUIBundle')
 startSwaggerUI({
   dom_id: '#reference',
   url: `${base}openapi.yaml`,
-  plugins: [adaptOnLoad, { fn: { opsFilter } }],
+  plugins: [adaptOnLoad, sayNoMatches, { fn: { opsFilter } }],
   filter: true,
   deepLinking: true,
   onComplete: labelSearch,

@@ -163,6 +163,17 @@ test("a node's home page and API reference work offline and behind a path prefix
   await page.getByLabel('Search operations').fill('sign grants')
   await page.locator('[data-path="/v1/operations"]').waitFor({ state: 'detached' })
   assert.equal(await page.locator('[data-path]').getAttribute('data-path'), '/v1/records/{did}/jwks')
+  for (const [words, path] of [
+    ['lookup', '/v1/records/{did}'],
+    ['grants keys', '/v1/records/{did}/jwks'],
+    ['provider', '/v1/operations'],
+    ['health', '/readyz'],
+  ]) {
+    await page.getByLabel('Search operations').fill('zebra')
+    await page.getByText('No matches').waitFor()
+    await page.getByLabel('Search operations').fill(words)
+    await page.locator(`[data-path="${path}"]`).waitFor()
+  }
   await page.getByLabel('Search operations').fill('')
   await page.locator('[data-path="/v1/operations"]').waitFor()
 
