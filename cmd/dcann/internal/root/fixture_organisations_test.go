@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -46,8 +47,11 @@ func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done()
 
 // apply registers a company, and lists it at the domain.
 func (a *applicants) apply(name string, flags ...string) string {
+	if !slices.Contains(flags, "--domain") {
+		flags = append([]string{"--domain", a.domain}, flags...)
+	}
 	id := a.mustRun(append([]string{"org", "create", "--rotation", a.file("org.pem"), "--name", name, "--role", "recipient",
-		"--domain", a.domain, "--use", "Marketing:Age"}, flags...)...)
+		"--use", "Marketing:Age"}, flags...)...)
 	a.domainFile.Store(new(*a.domainFile.Load() + "\n" + id))
 	return id
 }
