@@ -271,6 +271,7 @@ export class Known {
     for (const part of parts) {
       const { shape, source } = part
       const count = { fresh: 0, ...this.#overlap(part) }
+      /** @type {Batch} */
       const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map(), marks: [] }
       batch.marks = batch.marks.concat(part.marks ?? [])
       batches.set(`${shape}.${source}`, batch)

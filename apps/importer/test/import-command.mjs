@@ -78,7 +78,11 @@ test('a file that is read in another way is not added twice, except with --allow
     { order: 'mdy', sign: 'received' },
   ]
   for (const { order, sign } of cases) {
-    run(card(order, sign), 2, /1 of the new transactions may count twice.*\n.*Tea is like .*Tea[^]*Nothing was written.*--allow-doubles/)
+    run(
+      card(order, sign),
+      2,
+      /1 of the new transactions may count twice.*\n.*Tea is like .*Tea[^]*Nothing was written.*--allow-doubles/,
+    )
   }
 
   assert.deepEqual(list('twice'), ['.bank.marks', 'transaction', 'transaction/2026-04.bank.ndjson'])

@@ -203,7 +203,12 @@ export function storedTransactions(session) {
 
 /** @param {ImportedIds & { marks: string[] }} noted */
 function encodeNote({ added, had, marks }) {
-  const note = { v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had), ...(marks.length > 0 && { marks }) }
+  const note = {
+    v: 1,
+    added: Object.fromEntries(added),
+    had: Object.fromEntries(had),
+    ...(marks.length > 0 && { marks }),
+  }
   return new Blob([JSON.stringify(note)], { type: 'application/json' })
 }
 

@@ -188,7 +188,16 @@ test(
     await checkScreen(page, 'desk-changed')
 
     // Enter chooses no decision, also on a page that lacks the button for checking a domain.
-    const created = await dcann(['org', 'create', '--rotation', 'applicant.pem', '--name', 'Nomad', '--role', 'recipient'])
+    const created = await dcann([
+      'org',
+      'create',
+      '--rotation',
+      'applicant.pem',
+      '--name',
+      'Nomad',
+      '--role',
+      'recipient',
+    ])
     await page.goto(`${deskLink()}application?id=${created.stdout.trim()}`)
     await page.getByLabel('each warning').check()
     await page.getByLabel('each warning').press('Enter')

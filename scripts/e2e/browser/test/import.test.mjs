@@ -134,7 +134,10 @@ function assertOnlyRecords(requests) {
         count++
       }
     } else if (method === 'PUT' && url.includes('/imports/')) {
-      assert.match(body, /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}(,"marks":\[("[\d-]{10} [\w-]{2}",?)+\])?\}$/)
+      assert.match(
+        body,
+        /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}(,"marks":\[("[\d-]{10} [\w-]{2}",?)+\])?\}$/,
+      )
     } else {
       assert.doesNotMatch(all, /Coffee \d|Bakery/, `${method} ${url}`)
     }
