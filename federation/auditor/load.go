@@ -50,7 +50,7 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	_, epoch := proof.SplitOrigin(origin)
 	needsRewind := epoch > 1 && m.audited.Size == 0
 	if needsRewind && m.former.size == 0 && isOfSystem(err) {
-		return nil, errFormerFile(err)
+		return nil, adviseOnFormer(errFormerFile(err), "that log's directory")
 	}
 
 	m.file, err = a.fs.OpenReadWrite(dir.File(leavesFile), vfs.WriteCategoryUnspecified)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -47,8 +46,7 @@ type mirror struct {
 	loaded bool
 	stale  bool // load must discard the state
 
-	rewindFailed          bool      // the former log's state has proved useless
-	formerUnreadableSince time.Time // zero unless the last rewind failed with errFormerUnreadable
+	rewindFailed bool // the former log's state has proved useless
 
 	activity  Activity
 	rechecked int64

@@ -13,9 +13,9 @@ import (
 	"os"
 	"slices"
 	"syscall"
-	"time"
 
 	"github.com/dcann/dcann/federation/auditor/auditstore"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -25,8 +25,6 @@ var errNoRewind = errors.New("the former log's state cannot be used")
 
 // errFormerUnreadable says that the system has refused to read the former log's files, which may be intact.
 var errFormerUnreadable = errors.New("cannot read the former log")
-
-const formerTimeout = 10 * time.Minute
 
 // rewindFormer gives m, which has no audited leaves yet, the prefix that it shares with the former log.
 func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
@@ -48,7 +46,7 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 		m.stale = true
 		err = nil
 	}
-	err = m.adviseOnFormer(err, a.config.Now())
+	err = adviseOnFormer(err, string(m.former.dir))
 	loadErr := m.load(ctx)
 	if err != nil {
 		return err
@@ -56,22 +54,15 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	return loadErr
 }
 
-// adviseOnFormer adds the way out to the error of a rewind, once the former log has been unreadable for formerTimeout.
-func (m *mirror) adviseOnFormer(err error, now time.Time) error {
-	if !errors.Is(err, errFormerUnreadable) {
-		m.formerUnreadableSince = time.Time{}
+// adviseOnFormer adds the ways out to an error, if the former log in dir is unreadable.
+func adviseOnFormer(err error, dir string) error {
+	if !errors.Is(err, errFormerUnreadable) || cause.Of(err) == cause.TooManyFiles { // that passes by itself
 		return err
 	}
-
-	if m.formerUnreadableSince.IsZero() {
-		m.formerUnreadableSince = now
-	}
-	if now.Sub(m.formerUnreadableSince) < formerTimeout {
-		return err
-	}
-	return fmt.Errorf("%w. If you cannot correct that, stop the auditor and move %s away: "+
-		"it then audits the new log from its first entry",
-		err, m.former.dir)
+	return fmt.Errorf("%w. The new log is not cosigned until you repair the access. If you cannot, stop the auditor, "+
+		"and move %s away. It then audits the new log from its first entry, which can take days, "+
+		"and cannot tell which entries the restore has lost",
+		err, dir)
 }
 
 // isUnusable reports whether a rewind has failed because of the former log's files.

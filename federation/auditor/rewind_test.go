@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -173,6 +172,7 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 			mustSucceed(os.Rename(path, path+".away"))
 			mustSucceed(os.Symlink(path, path)) // a loop, which even root cannot open
 			f.expectAudit(f.Seal(), syscall.ELOOP, path)
+			f.expectAudit(f.Seal(), syscall.ELOOP, "stop the auditor, and move")
 
 			mustSucceed(os.Remove(path))
 			if returns {
@@ -186,30 +186,16 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 	}
 }
 
-// A zone's auditor has the logs of all countries in one directory.
-func TestLastingUnreadableFormerLogNamesTheWayOut(t *testing.T) {
+func TestPassingErrorAdvisesNoMoveOfFormerLog(t *testing.T) {
 	t.Parallel()
-	m := &mirror{former: storedLog{dir: "data/former"}}
-	unreadable := errFormerFile(syscall.EIO)
-	began := time.Now()
-
-	for _, step := range []struct {
-		after  time.Duration
-		err    error
-		advice bool
-	}{
-		{0, unreadable, false},
-		{formerTimeout, unreadable, true},
-		{formerTimeout, syscall.ENOSPC, false}, // the former log was read, so the count starts again
-		{2 * formerTimeout, unreadable, false},
-	} {
-		err := m.adviseOnFormer(step.err, began.Add(step.after))
-		if !errors.Is(err, step.err) || strings.Contains(err.Error(), "move data/former away") != step.advice {
-			t.Errorf("after %s: got %v, want advice: %t", step.after, err, step.advice)
+	for _, err := range []error{errFormerFile(syscall.EMFILE), syscall.ENOSPC} {
+		if got := adviseOnFormer(err, "data/former"); got.Error() != err.Error() {
+			t.Errorf("got %v, want no advice", got)
 		}
 	}
 }
 
+// A zone's auditor has the logs of all countries in one directory.
 func TestDamageInAnotherLogDoesNotHideFormerOne(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
