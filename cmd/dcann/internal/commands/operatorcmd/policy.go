@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,7 +34,7 @@ type policyFlags struct {
 func (o *policyFlags) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.accreditation, "accreditation", nil, "accreditation keys in addition to --key: key files or Multikeys")
 	f.StringSliceVar(&o.service, "service", nil, "all accreditation keys restricted to approving and suspending: key files or Multikeys")
-	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys allowed to sign the log, as printed by dcann trust; required to change the key")
+	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys allowed to sign the log, or their lines from dcann trust; required to change the key")
 	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long a stronger key can undo an operation; under 72h only in test countries")
 	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "maximum allowed error of a signer's clock")
 	f.IntVar(&o.perHour, "per-hour", registry.DefaultPerHour, "maximum operations per record per hour")
@@ -49,11 +50,26 @@ func (o *policyFlags) names() (list []string) {
 	return list
 }
 
+// keyOfLogLine returns the key in a trust file's line "log KEY URL", whose first and last word are optional. It returns any other text
+// as it is.
+func keyOfLogLine(line string) string {
+	words := strings.Fields(line)
+	if len(words) > 1 && words[0] == "log" {
+		words = words[1:]
+	}
+	if len(words) == 1 || len(words) == 2 && strings.Contains(words[1], "://") {
+		return words[0]
+	}
+	return line
+}
+
 func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.FlagSet) error {
 	if f.Changed("checkpoint") {
-		p.Checkpoint = o.checkpoint
+		p.Checkpoint = []string{}
 	}
-	for _, key := range o.checkpoint {
+	for _, line := range o.checkpoint {
+		key := keyOfLogLine(line)
+		p.Checkpoint = append(p.Checkpoint, key)
 		if _, err := proof.TrustOnly(key); err != nil {
 			return program.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
 				key)
