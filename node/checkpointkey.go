@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -93,4 +94,17 @@ func createKey(path string) (jws.PrivateKey, error) {
 		return key, err
 	}
 	return key, vfsutil.Replace(path, text, 0o600)
+}
+
+// nextCheckpointKey returns the key of a log that has replaced an earlier one and has no checkpoint yet, or "".
+func (n *Node) nextCheckpointKey(log state.Log) string {
+	if n.logSigner == nil || log.Published() != nil || len(log.Former()) == 0 {
+		return ""
+	}
+	first, due := log.Unpublished(n.logSigner.Host)
+	if !due {
+		return ""
+	}
+	key, _ := logsigner.VerifierKey(first.Origin, n.logSigner.Key.Public()) // the publisher reports an invalid origin
+	return key
 }

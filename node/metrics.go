@@ -256,6 +256,9 @@ var diskMetrics = []metric{
 	gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", func(v scrape) float64 {
 		return float64(v.session.store.ClusterVersion())
 	}),
+	gauge("dcann_state_level_outdated", "1 on the leader if all members support a higher cluster version.", func(v scrape) float64 {
+		return boolValue(clusterVersionWarning(v.session) != "")
+	}),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(v scrape) float64 { return float64(v.session.store.NextPosition()) }),
 	gauge("dcann_log_entries", "Entries of the journal that are in the log.", func(v scrape) float64 { return float64(v.session.store.LogSize()) }),
 	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", func(v scrape) float64 {

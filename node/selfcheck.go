@@ -208,6 +208,32 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	case s.store.Policy() != nil && s.store.ClusterVersion() < state.VersionWithLog:
 		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")
 	}
+
+	// This is no warning, because cluster status --check must pass between the last restart of an upgrade and cluster upgrade.
+	if note := lowClusterVersion(*o); note != "" && s.store.Policy() != nil {
+		o.Notes = append(o.Notes, note)
+	}
+}
+
+// lowClusterVersion says that all members could run a higher cluster version, as after the restore of an older backup. It returns ""
+// otherwise, and unless o is the view of a leader that has heard from all members.
+func lowClusterVersion(o wire.Overview) string {
+	supported := uint32(state.MaxClusterVersion)
+	for _, member := range o.Nodes {
+		supported = min(supported, member.MaxClusterVersion)
+	}
+	if len(o.Nodes) == 0 || supported <= o.ClusterVersion {
+		return ""
+	}
+	return fmt.Sprintf("the cluster version is %d, but all members support %d: run dcann cluster upgrade", o.ClusterVersion, supported)
+}
+
+// clusterVersionWarning is lowClusterVersion for this node's own view. A registry without a policy is still being founded.
+func clusterVersionWarning(s *session) string {
+	if s.store.ClusterVersion() >= state.MaxClusterVersion || s.store.Policy() == nil {
+		return ""
+	}
+	return lowClusterVersion(s.cluster.Known())
 }
 
 // listenerWarnings returns the warnings about this node's certificates and listeners. They have no path and no host.
@@ -225,8 +251,10 @@ func (n *Node) publicWarnings(s *session) []string {
 	for _, warning := range n.warnings(s) {
 		all = append(all, errtext.Public(warning))
 	}
-	if warning := s.cluster.PeerWarning(); warning != "" {
-		all = append(all, warning)
+	for _, warning := range []string{s.cluster.PeerWarning(), clusterVersionWarning(s)} {
+		if warning != "" {
+			all = append(all, warning)
+		}
 	}
 	return all
 }

@@ -190,6 +190,8 @@ func (n *Node) apiConfig(s *session) api.Config {
 			inZone, _ := n.zone.witnesses(country)
 			return cmp.Or(n.witnesses, inZone) // a trust file replaces the operator's own file, if there is one
 		},
+		NextCheckpointKey: func() string { return n.nextCheckpointKey(s.store.Log()) },
+
 		Warnings: func() []string { return n.publicWarnings(s) },
 		Role:     func() string { return n.role(s) },
 		Voters: func() api.Voters {

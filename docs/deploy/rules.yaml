@@ -160,7 +160,7 @@ groups:
         expr: dcann_rehearsal_key_checked == 0
         labels: {severity: ticket}
         annotations:
-          summary: "The rehearsal of the registry's restore has no trust file, so it would pass a forged backup."
+          summary: "The rehearsal of the registry's restore has no trusted key, so it cannot detect a forged backup."
           runbook: runbook.md#backups-have-stopped
 
   # Nodes: the cluster. Only the leader has the metrics of members.
@@ -179,6 +179,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees a split: nodes from before a recovery run again, and may act as a second registry."
           runbook: runbook.md#the-registry-is-split
+      - alert: DcannClusterVersionOutdated
+        # A day leaves time to downgrade. The maximum spans a change of leader.
+        expr: max by (job) (max_over_time(dcann_state_level_outdated[10m])) == 1
+        for: 1d
+        labels: {severity: ticket}
+        annotations:
+          summary: "All nodes support a higher cluster version, so some checks and features are off."
+          runbook: runbook.md#the-cluster-version-is-outdated
       - alert: DcannStale
         expr: dcann_staleness_seconds > 5
         for: 1m

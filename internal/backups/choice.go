@@ -86,7 +86,7 @@ type Outline struct {
 	Timeline      string    `json:"timeline"`
 	Backup        string    `json:"backup"`
 	ChangeFiles   int       `json:"changeFiles,omitzero"`
-	RecoveryPoint time.Time `json:"recoveryPoint"` // estimated from the file names
+	RecoveryPoint time.Time `json:"recoveryPoint"` // estimated from the file names; zero if the restore reports its own
 }
 
 // Outline describes the restore of one of the plan's backups. It warns about files that exist only as old object
@@ -128,6 +128,9 @@ func (o Outline) Lines() []string {
 	lines := []string{"timeline: " + cmp.Or(o.Timeline, "none is named"), "backup: " + o.Backup}
 	if o.ChangeFiles > 0 {
 		lines = append(lines, fmt.Sprint("change files: ", o.ChangeFiles))
+	}
+	if o.RecoveryPoint.IsZero() {
+		return lines
 	}
 	return append(lines, "recovery point: about "+o.RecoveryPoint.Format(time.RFC3339))
 }

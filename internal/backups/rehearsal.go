@@ -28,7 +28,7 @@ type Rehearsal struct {
 	MetricsFile string
 	Log         *slog.Logger // for the lock on Dir
 
-	keyChecked *bool // of the findings, for Record
+	registry *RegistryFindings // of the findings, for Record
 
 	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.Free
 }
@@ -40,8 +40,14 @@ type Findings struct {
 	Problem error  // set if the copy lacks data; the command then fails
 	Points  []RecoveryPoint
 
-	// KeyChecked says whether a registry's last checkpoint has a trusted key. It is nil for other servers.
-	KeyChecked *bool
+	Registry *RegistryFindings // nil for other servers
+}
+
+// RegistryFindings are the metrics that only a registry's rehearsal has.
+type RegistryFindings struct {
+	KeyChecked bool      // the last checkpoint has a trusted key
+	Reached    time.Time // the recovery point
+	LeftOut    int       // writes in the files that the copy lacks
 }
 
 // Run prepares the scratch directory, calls restore with its path, and reports the findings. If restore fails, Run empties the
@@ -85,10 +91,10 @@ func (r *Rehearsal) runIn(ctx context.Context, dir string, restore restoreFunc) 
 		return err
 	}
 	took := time.Since(began).Round(time.Millisecond)
-	r.keyChecked = found.KeyChecked
+	r.registry = found.Registry
 
-	if r.Unattended && found.Problem == nil {
-		found.Problem = r.checkAges(found.Points)
+	if r.Unattended {
+		found.Problem = errors.Join(found.Problem, r.checkAges(found.Points))
 	}
 
 	if err := r.Report(found, dir, took); err != nil {

@@ -31,6 +31,7 @@ type RecoveryPoint struct {
 	Of     string
 	Time   time.Time // zero if the copy has none of this data
 	MaxAge time.Duration
+	Advice string // if Time is too old; empty blames the backup timers
 }
 
 // runUnattended runs a test restore, and removes the copy afterwards. It first removes any copy left by a killed run.
@@ -83,8 +84,9 @@ func (r *Rehearsal) checkAges(points []RecoveryPoint) error {
 		case lastbackup.InFuture(p.Time, r.Began):
 			return fmt.Errorf("the recovery point of %s, %s, is in the future: check the clocks here and on the server", p.Of, when)
 		case age > limit:
-			return fmt.Errorf("the recovery point of %s, %s, is %s old, and --max-age is %s: "+
-				"check that its backup timers run, and that they write to this place", p.Of, when, age.Round(time.Second), limit)
+			advice := cmp.Or(p.Advice, "check that its backup timers run, and that they write to this place")
+			return fmt.Errorf("the recovery point of %s, %s, is %s old, and --max-age is %s: %s",
+				p.Of, when, age.Round(time.Second), limit, advice)
 		}
 	}
 	return nil
@@ -98,9 +100,15 @@ dcann_rehearsal_success{server=%[1]q} %[2]d
 dcann_rehearsal_timestamp_seconds{server=%[1]q} %[3]d
 `
 
-const keyMetricText = `# HELP dcann_rehearsal_key_checked 1 if that rehearsal has found a trusted key on the registry's last checkpoint, and otherwise 0.
+const registryMetricsText = `# HELP dcann_rehearsal_key_checked 1 if that rehearsal has found a trusted key on the registry's last checkpoint, and otherwise 0.
 # TYPE dcann_rehearsal_key_checked gauge
-dcann_rehearsal_key_checked{server=%q} %d
+dcann_rehearsal_key_checked{server=%[1]q} %[2]d
+# HELP dcann_rehearsal_recovery_point_timestamp_seconds The time of that checkpoint.
+# TYPE dcann_rehearsal_recovery_point_timestamp_seconds gauge
+dcann_rehearsal_recovery_point_timestamp_seconds{server=%[1]q} %[3]d
+# HELP dcann_rehearsal_writes_left_out Writes in the backups that the restore has left out, because nothing proves them.
+# TYPE dcann_rehearsal_writes_left_out gauge
+dcann_rehearsal_writes_left_out{server=%[1]q} %[4]d
 `
 
 func gaugeOf(value bool) int {
@@ -117,8 +125,8 @@ func (r *Rehearsal) Record(ctx context.Context, server string, outcome error) er
 	}
 
 	text := fmt.Appendf(nil, metricsText, server, gaugeOf(outcome == nil), r.Now().Unix())
-	if r.keyChecked != nil {
-		text = fmt.Appendf(text, keyMetricText, server, gaugeOf(*r.keyChecked))
+	if found := r.registry; found != nil {
+		text = fmt.Appendf(text, registryMetricsText, server, gaugeOf(found.KeyChecked), found.Reached.Unix(), found.LeftOut)
 	}
 	err := durable.Replace(r.MetricsFile, text, 0o644)
 	if err == nil {

@@ -3945,6 +3945,11 @@ components:
             `true` if this node has been restored or recovered, and no leader has started the new log yet. During that time,
             `logOrigin` and `checkpointKey` describe the log that has ended. Absent if the node cannot tell, as in releases before
             0.17.0.
+        nextCheckpointKey:
+          type: string
+          description: >-
+            The key with which this node would sign the new log after a restore or a recovery. Present only until that log has
+            its first checkpoint, for example while the witnesses are down.
         witnesses:
           type: string
           description: >-

@@ -56,10 +56,15 @@ func (s statusHandlers) registry(c echo.Context) error {
 		}
 	}
 
+	var nextKey string
+	if s.config.NextCheckpointKey != nil {
+		nextKey = s.config.NextCheckpointKey()
+	}
+
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return writeJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
-		Timeline: timeline, Federated: s.state.Federated(), RestorePending: restorePending,
+		Timeline: timeline, Federated: s.state.Federated(), RestorePending: restorePending, NextCheckpointKey: nextKey,
 		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
 		Policy: *p, Withheld: withheld, Witnesses: witnesses,

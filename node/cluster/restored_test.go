@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 )
@@ -45,6 +46,43 @@ func (s *server) onDisk() {
 func (s *server) restore(ctx context.Context, r io.Reader) error {
 	_, err := Restore(ctx, s.config(s.dir), s.dir, r, s.f.founders, fsm.RestoreOptions{})
 	return err
+}
+
+// A restore that leaves out a write shifts the later journal positions, so a cursor after that write means something else.
+func TestTimelineSharesOnlyWhatPrecedesOmission(t *testing.T) {
+	t.Parallel()
+	runInBubble(t, "restore", func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		f.createPassports("n1", 5)
+		data := f.backup()
+		f.halt()
+
+		var shared fsm.Prefix
+		var ended uint64
+		leaveOut := func(draft *fsm.Draft, h archive.Header) error {
+			shared = fsm.Prefix{Position: h.Position - 3, Index: h.Index - 3}
+			draft.Shared = &shared
+			ended = draft.Timelines().Present().Epoch
+			return nil
+		}
+
+		restored := newFleet(t, 1, newNet(), nil)
+		s := restored.servers[0]
+		s.onDisk()
+		_, err := Restore(t.Context(), s.config(s.dir), s.dir, bytes.NewReader(data), restored.founders, fsm.RestoreOptions{Prepare: leaveOut})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.start()
+
+		leader := restored.waitSettled()
+		if position, index, _ := leader.data.State.Timelines().Shared(ended); position != shared.Position || index != shared.Index {
+			t.Errorf("the timelines share the position %d and the index %d, want %+v", position, index, shared)
+		}
+		if leader.signer.EndedEpoch != ended {
+			t.Errorf("the signer takes the timeline %d for ended, want %d", leader.signer.EndedEpoch, ended)
+		}
+	})
 }
 
 // A backup of a running registry is restored as a registry of one node, and as one of three.

@@ -135,6 +135,14 @@ func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
 // startNode starts Raft and the background loops.
 func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
 	c := newCluster(cfg, life, ready, watch)
+	_, _, diverged, err := c.data.Divergence()
+	if err != nil {
+		return nil, err
+	}
+	if diverged {
+		c.signer.EndedEpoch = c.data.State.Timelines().Present().Epoch
+	}
+
 	logger := newRaftLogger(log, c.expectsFailure)
 	filter, err := c.newFilter()
 	if err != nil {

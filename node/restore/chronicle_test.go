@@ -24,7 +24,10 @@ import (
 type chronicle struct {
 	*history
 	t             *testing.T
+	country       registry.Country
 	store         *state.Store
+	term          uint64
+	results       []state.Result // of the last entry
 	now           registry.Millis
 	accreditation jws.PrivateKey
 	logKey        jws.PrivateKey
@@ -39,8 +42,13 @@ type passport struct {
 
 // newChronicle returns a registry with a policy and one checkpoint.
 func newChronicle(t *testing.T, clusterVersion uint32) *chronicle {
-	c := &chronicle{history: &history{hashes: map[uint64]string{}, key: newKey(t)}, t: t, store: openState(t),
+	return foundChronicle(t, "xz", clusterVersion)
+}
+
+func foundChronicle(t *testing.T, country registry.Country, clusterVersion uint32) *chronicle {
+	c := &chronicle{history: &history{hashes: map[uint64]string{}, key: newKey(t)}, t: t, country: country, term: 1,
 		now: registry.MillisOf(timeOf(1)), accreditation: testkit.Key(), logKey: testkit.Key()}
+	c.store = c.openState(t)
 	raise, err := c.store.ClusterVersionProposal(clusterVersion)
 	check(t, err)
 	c.add(raise.Command())
@@ -61,10 +69,12 @@ func (c *chronicle) add(commands ...state.Command) uint64 {
 func (c *chronicle) addBatch(b *state.Batch) error {
 	data, err := b.Encode()
 	check(c.t, err)
-	entry := state.Entry{Index: c.end() + 1, Term: 1, Data: data}
-	if _, err := c.store.ApplyBatch([]state.Entry{entry}); err != nil {
+	entry := state.Entry{Index: c.end() + 1, Term: c.term, Data: data}
+	results, err := c.store.ApplyBatch([]state.Entry{entry})
+	if err != nil {
 		return err
 	}
+	c.results = results[0]
 	c.entries = append(c.entries, entry)
 	c.hashes[entry.Index] = headerOf(c.store).StateHash
 	return nil
@@ -73,7 +83,10 @@ func (c *chronicle) addBatch(b *state.Batch) error {
 func (c *chronicle) end() uint64 { return uint64(len(c.entries)) }
 
 func (c *chronicle) policy(signer jws.Signer, change func(*registry.Policy)) state.Command {
-	next := registry.DefaultPolicy("xz")
+	next := registry.DefaultPolicy(c.country)
+	next.RecoveryWindow = 1
+	next.PerHour = 100
+	next.PerDay = 100
 	next.Version = 1
 	next.Accreditation = []jws.Multikey{c.accreditation.Public().Multikey()}
 	if inForce := c.store.Policy(); inForce != nil {
@@ -91,7 +104,7 @@ func (c *chronicle) policy(signer jws.Signer, change func(*registry.Policy)) sta
 // operation creates a passport if p is nil, and otherwise rotates its key.
 func (c *chronicle) operation(p *passport) state.Command {
 	next := testkit.Key()
-	content := registry.Content{Act: registry.Create, Country: "xz", Iat: c.now.Unix(),
+	content := registry.Content{Act: registry.Create, Country: c.country, Iat: c.now.Unix(),
 		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{next.Public().Multikey()}}}
 	if p == nil {
 		p = &passport{key: next}
@@ -117,8 +130,10 @@ func (c *chronicle) zone() state.Command {
 
 func seal() state.Command { return state.SealProposal().Command() }
 
-func verifierOf(t *testing.T, key jws.PrivateKey) string {
-	verifier, err := logsigner.VerifierKey(proof.Origin("registry.example", "xz", 0), key.Public())
+func verifierOf(t *testing.T, key jws.PrivateKey) string { return verifierIn(t, "xz", key) }
+
+func verifierIn(t *testing.T, country registry.Country, key jws.PrivateKey) string {
+	verifier, err := logsigner.VerifierKey(proof.Origin("registry.example", country, 0), key.Public())
 	check(t, err)
 	return verifier
 }
@@ -132,14 +147,14 @@ func (s noteSigner) Sign(text []byte) ([]byte, error) { return s.key.Sign(text) 
 
 // checkpoint signs the log as it is.
 func (c *chronicle) checkpoint(key jws.PrivateKey) state.Command {
-	verifier, err := note.NewVerifier(verifierOf(c.t, key))
+	verifier, err := note.NewVerifier(verifierIn(c.t, c.country, key))
 	check(c.t, err)
 	head := proof.Checkpoint{Origin: verifier.Name()}
 	head.Size, head.Root = c.store.Log().Head()
 	signed, err := note.Sign(&note.Note{Text: head.Text()}, noteSigner{verifier, key})
 	check(c.t, err)
 
-	p, err := state.CheckpointProposal(verifierOf(c.t, key), string(signed))
+	p, err := state.CheckpointProposal(verifierIn(c.t, c.country, key), string(signed))
 	check(c.t, err)
 	return p.Command()
 }

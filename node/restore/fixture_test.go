@@ -16,9 +16,11 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 func check(t *testing.T, err error) {
@@ -31,8 +33,13 @@ func check(t *testing.T, err error) {
 // timeOf returns the time of the Raft entry with this index.
 func timeOf(index uint64) time.Time { return time.Date(2026, 1, 5, 0, int(index), 0, 0, time.UTC) }
 
-func openState(t *testing.T) *state.Store {
-	store, err := state.Open("state", state.Options{FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 1 << 20})
+func (h *history) stateOptions() state.Options {
+	zone := func(registry.Country) (*proof.Trust, error) { return h.rootZone, nil }
+	return state.Options{FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 1 << 20, Zone: zone}
+}
+
+func (h *history) openState(t *testing.T) *state.Store {
+	store, err := state.Open("state", h.stateOptions())
 	check(t, err)
 	t.Cleanup(func() { check(t, store.Close()) })
 	return store
@@ -44,11 +51,12 @@ type history struct {
 	hashes   map[uint64]string // of the state, by index
 	timeline string
 	key      *age.X25519Identity // the operator's
+	rootZone *proof.Trust
 }
 
 func newHistory(t *testing.T) *history {
 	h := &history{hashes: map[uint64]string{}, key: newKey(t)}
-	store := openState(t)
+	store := h.openState(t)
 	clusterVersion, err := store.ClusterVersionProposal(state.MaxClusterVersion)
 	check(t, err)
 	h.apply(t, store, clusterVersion)
@@ -166,7 +174,7 @@ type restoreFixture struct {
 	Restore
 	paths []string
 	said  string
-	store *state.Store // of the last attempt
+	store *fsm.Draft // of the last attempt
 }
 
 func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
@@ -185,17 +193,19 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 		return nil
 	}
 
-	f.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
-		store := openState(t)
+	f.Unpack = func(in *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error) {
+		store, err := fsm.OpenDraft("/state", h.stateOptions())
+		check(t, err)
+		t.Cleanup(func() { check(t, store.Close()) })
 		f.store = store
-		_, err := archive.ReadChanges(in, func(entry state.Entry) error {
+		_, err = archive.ReadChanges(in, func(entry state.Entry) error {
 			_, err := store.ApplyBatch([]state.Entry{entry})
 			return err
 		})
 		if err == nil {
-			err = prepare(store, headerOf(store))
+			err = prepare(store, headerOf(store.Store))
 		}
-		return headerOf(store), err
+		return headerOf(store.Store), err
 	}
 	return f
 }

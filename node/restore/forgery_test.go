@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // honestChronicle returns a random history, in which writes also stand between seals and their checkpoints.
@@ -44,7 +45,7 @@ func honestChronicle(t *testing.T, random *rand.Rand, clusterVersion uint32) *ch
 func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string) {
 	t := honest.t
 	forged = &chronicle{history: &history{hashes: map[uint64]string{}, key: honest.key, timeline: honest.timeline},
-		t: t, store: openState(t), zones: 100}
+		t: t, country: honest.country, store: honest.openState(t), term: 1, zones: 100}
 	target := 4 + random.IntN(len(honest.entries)-4)
 	how = []string{"drop", "spoil", "backdate", "postdate", "add a bad create", "add a create", "add a zone"}[random.IntN(7)]
 	resigns := random.IntN(3) == 0
@@ -72,7 +73,10 @@ func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string)
 			forged.add(forged.zone())
 		}
 
-		if p := batch.Checkpoint(); p != nil {
+		if c := batch.Commands[0]; c.Type == state.CheckpointCommand {
+			_, signed, _ := strings.Cut(string(c.Bytes), "\n")
+			p, err := proof.ParseCheckpoint(signed)
+			check(t, err)
 			if size, root := forged.store.Log().Head(); size != p.Size || root != p.Root {
 				if !resigns {
 					continue
@@ -143,7 +147,7 @@ func expectHonest(t *testing.T, name string, honest, forged *chronicle, f *resto
 	if !done.Proved && !f.Trust.Unverified {
 		t.Fatalf("%s: the recovery point is not proved", name)
 	}
-	if done.Proved && !slices.Equal(journalOf(t, f.store, point), journalOf(t, honest.store, point)) {
+	if done.Proved && !slices.Equal(journalOf(t, f.store.Store, point), journalOf(t, honest.store, point)) {
 		t.Fatalf("%s: the journal up to %s is not the honest one", name, done.Reached)
 	}
 

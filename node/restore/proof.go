@@ -17,7 +17,7 @@ import (
 // This file decides whether a restored state is proved.
 //
 // Anyone who can write the files can also correct their hashes. A checkpoint is different: its signature covers the log up to its
-// seal. So the last checkpoint needs a trusted key, and each command after its seal must be valid by itself.
+// seal. So the last checkpoint needs a trusted key, and each command after its seal must be valid by itself, or be left out.
 
 var errUnknownKey = errors.New("the last checkpoint is signed by a key that this machine does not know")
 
@@ -44,6 +44,31 @@ type evidence struct {
 	beforeSeal, afterSeal *finding
 
 	stored *finding // the first bad signature that the state has stored, even if a checkpoint has followed
+
+	sealed   place // the newest seal
+	proved   place // the seal of the last checkpoint
+	fromZone place // the newest command that only a checkpoint can prove
+}
+
+// place is the Raft index of a command's entry, and its number there. The zero place stands for all commands in the full backup.
+type place struct {
+	index   uint64
+	command int
+}
+
+func (p place) isAfter(other place) bool {
+	return p.index > other.index || p.index == other.index && p.command > other.command
+}
+
+// hasUnproved reports whether the state has a command that only a checkpoint can prove, and that none covers.
+func (e *evidence) hasUnproved() bool { return e.fromZone.isAfter(e.proved) }
+
+// lastCheckpoint returns nil if there is none.
+func (e *evidence) lastCheckpoint() *state.Publication {
+	if len(e.signers) == 0 {
+		return nil
+	}
+	return e.signers[len(e.signers)-1].last
 }
 
 // signer is a run of checkpoints under one key.
@@ -54,14 +79,14 @@ type signer struct {
 
 // finding is a command that a restore accepts only if a checkpoint covers it.
 type finding struct {
-	entry    *fileEntry
-	what     string
-	unproved bool // it may be honest
+	entry *fileEntry
+	what  string
 }
 
 // addCheckpoint notes a checkpoint that matches the restored log.
 func (e *evidence) addCheckpoint(p *state.Publication, before registry.Millis) {
 	e.beforeSeal = nil
+	e.proved = e.sealed
 	if n := len(e.signers); n > 0 && e.signers[n-1].last.Key == p.Key {
 		e.signers[n-1].last = p
 		return
@@ -84,14 +109,15 @@ func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust Tr
 			if result.Err == nil && e.stored == nil {
 				e.stored = bad
 			}
-		case result.Err != nil && !result.More: // it has changed nothing
+		case !outcomeOf(result).Changed:
 		case kind == state.SealCommand:
 			if e.beforeSeal == nil {
 				e.beforeSeal = e.afterSeal
 			}
 			e.afterSeal = nil
-		case needsCheckpoint(kind) && !trust.Unverified:
-			e.note(&finding{entry: entry, what: fmt.Sprintf("has a write that only a checkpoint can prove (%s)", kind), unproved: true})
+			e.sealed = place{entry.Index, i}
+		case needsCheckpoint(kind):
+			e.fromZone = place{entry.Index, i}
 		}
 	}
 }
@@ -104,8 +130,8 @@ func (e *evidence) note(f *finding) {
 
 // notBefore returns now, or the time of the last checkpoint if the registry's clock was ahead.
 func (e *evidence) notBefore(now time.Time) time.Time {
-	if n := len(e.signers); n > 0 && e.signers[n-1].last.Time.After(now) {
-		return e.signers[n-1].last.Time
+	if last := e.lastCheckpoint(); last != nil && last.Time.After(now) {
+		return last.Time
 	}
 	return now
 }
@@ -139,11 +165,11 @@ func (r *replayer) prove(ctx context.Context) error {
 		return err
 	}
 
-	last := seen.signers[len(seen.signers)-1].last
+	last := seen.lastCheckpoint()
 	r.result.Reached = wire.Time(registry.MillisOf(last.Time))
 	keys := keyring{unasked: trust.Keys}
 	switch {
-	case keys.trusts(ctx, r.store, last.Key):
+	case keys.trusts(ctx, r.store.Store, last.Key):
 		r.result.Proved = true
 		return nil
 	case trust.Unverified:
@@ -163,18 +189,14 @@ func refuseFirst(findings ...*finding) error {
 
 	f := findings[i]
 	cause := fmt.Errorf("its Raft entry %d %s, and no trusted checkpoint covers it", f.entry.Index, f.what)
-	err := fmt.Errorf("%w. Nothing was restored. To restore up to that entry, and lose all later changes, add --until %s",
+	return fmt.Errorf("%w. Nothing was restored. To restore up to that entry, and lose all later changes, add --until %s",
 		&fileError{Path: f.entry.file.path, Err: cause}, wire.Time(f.entry.before))
-	if f.unproved {
-		err = fmt.Errorf("%w. If nobody else could write the files, --unverified restores them all", err)
-	}
-	return err
 }
 
 // refuseKey returns the error for a last checkpoint under an unknown key. It does not print that key, which proves nothing.
 func (r *replayer) refuseKey(ctx context.Context, keys *keyring) error {
 	signers := r.entries.evidence.signers
-	last := signers[len(signers)-1].last
+	last := r.entries.evidence.lastCheckpoint()
 	hash, _, _ := strings.Cut(strings.TrimPrefix(last.Key, last.Origin+"+"), "+")
 
 	text := fmt.Sprintf("(%.100q)", last.Origin+"+"+hash)
@@ -184,7 +206,7 @@ func (r *replayer) refuseKey(ctx context.Context, keys *keyring) error {
 	text += ". Nothing was restored. Give the trust file that the registry had published at that time with --trust FILE"
 
 	for i := len(signers) - 2; i >= 0; i-- {
-		if keys.trusts(ctx, r.store, signers[i].last.Key) {
+		if keys.trusts(ctx, r.store.Store, signers[i].last.Key) {
 			return fmt.Errorf("%w %s. If the registry never had that key, the files are forged: to restore up to the last trusted "+
 				"checkpoint, add --until %s. If the key was the registry's, but no trust file is left, add --unverified",
 				errUnknownKey, text, wire.Time(signers[i+1].before))

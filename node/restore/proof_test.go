@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
@@ -166,53 +165,4 @@ func TestAdvisedUntilOpensNoRefusedFile(t *testing.T) {
 	f.Trust.Keys = []KeySource{keySource(c.logKey)}
 	f.followUntil(t, expectRefusal(t, f, "does not continue this backup", "--until"))
 	c.expectState(t, f, good)
-}
-
-func TestRestoreEndsBeforeWriteThatNeedsCheckpoint(t *testing.T) {
-	c := newChronicle(t, state.MaxClusterVersion)
-	first := c.add(c.zone())
-	sealIndex := c.add(seal())
-	sealed := c.now
-	c.add(c.zone()) // between the seal and its checkpoint
-	c.add(c.checkpoint(c.logKey))
-	c.add(c.operation(nil))
-
-	f := c.restoreWith(c.logKey, first)
-	done, err := f.Run(t.Context())
-	if err != nil || done.Index != sealIndex || registry.Millis(done.Reached) != sealed ||
-		!strings.Contains(fmt.Sprint(done.Warnings), "left out: 2") {
-		t.Fatalf("got %+v, %v; want the index %d, and two writes left out", done, err, sealIndex)
-	}
-
-	c.now += 60_000
-	c.add(c.operation(nil))
-	f = c.restoreWith(c.logKey, first)
-	f.followUntil(t, expectRefusal(t, f, "only a checkpoint can prove", "--until", "--unverified"))
-	if done, err := f.Run(t.Context()); err != nil || done.Index > sealIndex {
-		t.Errorf("with --until: got the index %d, %v; want at most %d", done.Index, err, sealIndex)
-	}
-
-	f.Until = time.Time{}
-	f.Trust.Unverified = true
-	c.expectState(t, f, c.end())
-
-	c.publish()
-	c.expectState(t, c.restoreWith(c.logKey, first), c.end())
-}
-
-// A busy leader puts a seal and its clients' writes into one entry.
-func TestRestoreEndsAtSealWithinEntry(t *testing.T) {
-	c := newChronicle(t, state.MaxClusterVersion)
-	for range 3 {
-		c.add(c.zone(), seal(), c.zone())
-		c.add(c.checkpoint(c.logKey))
-	}
-
-	f := c.restoreWith(c.logKey)
-	done, err := f.Run(t.Context())
-	published := c.store.Log().Published()
-	if err != nil || !done.Proved || f.store.NextPosition() != uint64(published.Size) ||
-		!strings.Contains(fmt.Sprint(done.Warnings), "left out: 1") {
-		t.Errorf("got %+v, %v; want the %d entries of the last checkpoint", done, err, published.Size)
-	}
 }

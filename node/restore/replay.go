@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -29,6 +30,9 @@ type Result struct {
 	Proved    bool           // that checkpoint has a trusted key
 	LastWrite wire.Time      // the latest time of an entry in the state
 	Warnings  []string
+
+	LeftOut        int           // how many writes in the files the state lacks; each is also a message
+	LeftOutRecords []registry.ID // the first thousand records that they were about
 }
 
 // errTooLate says that the backup itself is past Restore.Until.
@@ -55,6 +59,8 @@ func (r *replayer) run(ctx context.Context) error {
 	}
 
 	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
+	defer func() { _ = r.entries.dropTape() }() // closing the draft reports what cannot be removed
+
 	checkpoint, err := r.store.Log().Latest()
 	if err != nil {
 		return err
@@ -70,7 +76,18 @@ func (r *replayer) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.prove(ctx)
+	if err := r.prove(ctx); err != nil {
+		return err
+	}
+
+	seen := &r.entries.evidence
+	if !seen.hasUnproved() || seen.lastCheckpoint() == nil || r.restore.Trust.Unverified {
+		return nil
+	}
+	if err := r.omitUnproved(ctx); err != nil {
+		return fmt.Errorf("%w. Nothing was restored", err)
+	}
+	return nil
 }
 
 // replay applies the change files, and checks that none is missing.
@@ -81,18 +98,11 @@ func (r *replayer) replay(ctx context.Context) error {
 		return err
 	}
 
-	leftOut, err := r.entries.finish()
-	if err != nil {
+	if err := r.entries.flush(); err != nil {
 		return r.advise(err)
 	}
 	last := r.entries.last
-	switch {
-	case leftOut > 0:
-		first := r.entries.waiting[0]
-		r.warn("writes that are left out: %d, from %s to %s. The first of them depends on the root zone, and no checkpoint covers it. "+
-			"To keep them, if nobody else could write the files, reset the node and restore again with --unverified",
-			leftOut, wire.Time(first.batch.Time), wire.Time(r.latest))
-	case last != nil && !last.isLastOfFile():
+	if last != nil && !last.isLastOfFile() {
 		r.warn("--until lies within a file, which has a hash only for its end: the state after Raft entry %d is not compared",
 			last.file.header.After)
 	}
@@ -136,7 +146,7 @@ func sortOut(all []backups.ChangeFile, timelines state.Timelines, created time.T
 type replayer struct {
 	restore *Restore
 	files   []backups.ChangeFile // those of several nodes may overlap
-	store   *state.Store
+	store   *fsm.Draft
 	result  *Result
 
 	foreign  []backups.ChangeFile // see sortOut

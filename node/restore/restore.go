@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 )
@@ -25,7 +27,7 @@ type Restore struct {
 
 	// Unpack installs a backup, and returns the header of the final state. It calls prepare on the unpacked state, and leaves
 	// nothing behind if either fails.
-	Unpack func(backup *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error)
+	Unpack func(backup *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error)
 
 	// Progress is called with the number of change files applied, and the fraction of the Raft entries that they cover.
 	Progress func(done int, share float64)
@@ -42,9 +44,9 @@ func (r *Restore) Run(ctx context.Context) (Result, error) {
 // install unpacks a backup, and replays the files that changesFor returns for its state.
 func (r *Restore) install(ctx context.Context, in *backups.Reader,
 	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done Result, err error) {
-	done.State, err = r.Unpack(in, func(st *state.Store, h archive.Header) error {
+	done.State, err = r.Unpack(in, func(st *fsm.Draft, h archive.Header) error {
 		done.Backup = h
-		files, err := changesFor(st, h)
+		files, err := changesFor(st.Store, h)
 		if err != nil {
 			return err
 		}
@@ -229,7 +231,9 @@ func isFaultOfBackup(err error) bool {
 }
 
 func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backups.Backup) (Result, error) {
-	if err := r.Print(plan.Outline(r.Env, b, r.Until)); err != nil {
+	outline := plan.Outline(r.Env, b, r.Until)
+	outline.RecoveryPoint = time.Time{} // only the proved one is shown
+	if err := r.Print(outline); err != nil {
 		return Result{}, err
 	}
 

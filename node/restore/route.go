@@ -97,7 +97,7 @@ func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backu
 		}
 
 		err = r.restore.Read(ctx, fetched, func(in io.Reader) error { return r.read(in, file) })
-		if _, named := errors.AsType[*fileError](err); err != nil && !named { // the queue names an earlier file itself
+		if _, named := errors.AsType[*fileError](err); err != nil && !named {
 			err = &fileError{Path: file.path, Err: err, before: file.before}
 		}
 		if err != nil {

@@ -161,7 +161,7 @@ func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
 	}
 	if restored != nil && began <= restored.Index {
 		position = min(position, restored.Position)
-		index = min(index, restored.Index)
+		index = min(index, restored.Index-restored.Edited)
 		diverged = true
 	}
 

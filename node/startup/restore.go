@@ -53,10 +53,19 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
+	var shared *fsm.Prefix
+	if prepare := o.Prepare; prepare != nil {
+		o.Prepare = func(draft *fsm.Draft, h archive.Header) error {
+			err := prepare(draft, h)
+			shared = draft.Shared
+			return err
+		}
+	}
+
 	configuration := raft.EncodeConfiguration(configurationOf(members))
 	h, installed, err := stateDir.Restore(ctx, r, configuration, o)
 	if err == nil {
-		err = createRestoredLog(cfg, h)
+		err = createRestoredLog(cfg, h, shared)
 	}
 	if err == nil {
 		err = confirmClock(cfg)
@@ -124,8 +133,8 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
-// createRestoredLog creates an empty Raft log that records the restore.
-func createRestoredLog(cfg Config, h archive.Header) error {
+// createRestoredLog creates an empty Raft log that records the restore. shared is that of fsm.Draft.
+func createRestoredLog(cfg Config, h archive.Header, shared *fsm.Prefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
 	}
@@ -134,7 +143,7 @@ func createRestoredLog(cfg Config, h archive.Header) error {
 		return err
 	}
 
-	err = initRestoredLog(db, cfg.Name, h)
+	err = initRestoredLog(db, cfg.Name, h, shared)
 	err = errors.Join(err, db.Close())
 	err = errors.Join(err, vfsutil.SyncDir(vfs.Default, cfg.Dir))
 	return errors.Join(err, vfsutil.SyncDir(vfs.Default, filepath.Dir(cfg.Dir)))
@@ -142,8 +151,8 @@ func createRestoredLog(cfg Config, h archive.Header) error {
 
 // initRestoredLog writes the restore record, the node's identity and the term into a new log. The term is far above
 // any that the backed-up cluster can reach, so entries of the two clusters never share both index and term.
-func initRestoredLog(db raft.StableStore, node string, h archive.Header) error {
-	if err := writeRestoreRecord(db, h); err != nil {
+func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared *fsm.Prefix) error {
+	if err := writeRestoreRecord(db, h, shared); err != nil {
 		return err
 	}
 

@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
@@ -25,9 +26,12 @@ type restoreRecord struct {
 	// restore ID (Life). It is nil while this node still waits for the others, and is set just before Raft starts.
 	With map[string][]byte `cbor:"4,keyasint,omitempty"`
 
-	// Position is the first position in the journal (the numbered list of all changes) that the backup lacks. The old and
+	// Position is the first position in the journal (the numbered list of all changes) whose entry the restore lacks. The old and
 	// the new history differ from there on.
 	Position uint64 `cbor:"5,keyasint,omitempty"`
+
+	// Edited is how many Raft indexes, up to Index, are not shared with the old history, because the restore has left out a write.
+	Edited uint64 `cbor:"6,keyasint,omitempty"`
 }
 
 // restoreIDBytes is the length of restoreRecord.Life in bytes.
@@ -58,8 +62,13 @@ func (d *Data) startRestoredAlone() error {
 }
 
 // writeRestoreRecord writes the record into a new log.
-func writeRestoreRecord(log raft.StableStore, h archive.Header) error {
+func writeRestoreRecord(log raft.StableStore, h archive.Header, shared *fsm.Prefix) error {
 	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, Life: make([]byte, restoreIDBytes)}
+	if shared != nil {
+		r.Position = shared.Position
+		r.Edited = h.Index - shared.Index
+	}
+
 	_, _ = rand.Read(r.Life) // never fails
 	data, err := peerrpc.Encode(r)
 	if err != nil {

@@ -225,29 +225,6 @@ func (l Log) Latest() (*Publication, error) {
 	return nil, nil
 }
 
-// Checkpoint returns the checkpoint that b would publish, or nil. Its signature is valid, under the key that the command names.
-func (b *Batch) Checkpoint() *Publication {
-	if len(b.Commands) != 1 || b.Commands[0].Type != CheckpointCommand {
-		return nil
-	}
-	p, _ := parsePublication(b.Commands[0].Bytes)
-	return p
-}
-
-// Match returns p with the time of its seal if p is a checkpoint of the log's newest seal, and otherwise nil.
-func (l Log) Match(p *Publication) (*Publication, error) {
-	cur := l.s.visible.Load()
-	if log := cur.trees.Log; !cur.sealed() || p.Size != log.Size() || p.Root != log.Root() {
-		return nil, nil
-	}
-
-	matching := *p
-	if err := l.s.addSealProof(&matching); err != nil {
-		return nil, err
-	}
-	return &matching, nil
-}
-
 // NextPublished returns a channel that is closed when another checkpoint is published. To miss none, take the
 // channel before the call of Published.
 func (l Log) NextPublished() <-chan struct{} {

@@ -188,6 +188,10 @@ type Registry struct {
 	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell.
 	RestorePending *bool `json:"restorePending,omitzero"`
 
+	// NextCheckpointKey is the key with which this node would sign the log that a restore or a recovery has begun. It is empty
+	// once that log has a checkpoint, and so a CheckpointKey.
+	NextCheckpointKey string `json:"nextCheckpointKey,omitzero"`
+
 	// Witnesses has the lines of a trust file that define the log's witnesses and their quorum, without URLs. It is empty if the
 	// node knows no witnesses, and before 0.20.0.
 	Witnesses string `json:"witnesses,omitzero"`

@@ -47,7 +47,7 @@ type backupTimer struct {
 func (j backupJob) timers() []backupTimer {
 	all := []backupTimer{
 		{name: j.server.name + "-backup", subject: j.what, flags: "--keep 7 --retry 5m", timer: nightlyTimer, service: backupService},
-		{name: j.server.name + "-rehearsal", subject: j.what, timer: weeklyTimer, service: rehearsalService},
+		{name: j.server.name + "-rehearsal", subject: j.what, timer: weeklyTimer, service: j.rehearsalService()},
 	}
 	if j.increment == "" {
 		return all
@@ -60,6 +60,15 @@ func (j backupJob) timers() []backupTimer {
 		timer:   minuteTimer,
 		service: backupService,
 	})
+}
+
+// rehearsalService returns the template of the test restore. A registry's needs a trust file.
+func (j backupJob) rehearsalService() string {
+	var trust string
+	if j.what == "registry" {
+		trust = "Environment=DCANN_TRUST=/etc/@NAME@/trust.txt\n"
+	}
+	return strings.Replace(rehearsalService, "@TRUST@", trust, 1)
 }
 
 // unitNames returns the names of the job's units, each timer before its service.
@@ -154,7 +163,7 @@ Type=oneshot
 User=@SERVER@
 # A drop-in can set this variable to further flags. They override the flags before them.
 Environment=OPTIONS=
-ExecStart=/usr/bin/dcann @WORDS@restore --config /etc/@NAME@/backups.yaml --identity /etc/@NAME@/key.txt \
+@TRUST@ExecStart=/usr/bin/dcann @WORDS@restore --config /etc/@NAME@/backups.yaml --identity /etc/@NAME@/key.txt \
   --rehearse /var/tmp/rehearsal --unattended --metrics-file /var/lib/@NAME@/rehearsal.prom $OPTIONS
 # A core dump would hold data that is not encrypted.
 LimitCORE=0

@@ -196,6 +196,7 @@ check_rehearsals() {
   block 'Weekly rehearsals'
   edit_settings "s/^backup-recipients: .*/backup-recipients: [$(age-keygen -y /root/backup-key.txt), $(age-keygen -y /etc/dcann-rehearsal/key.txt)]/"
   run_all_backups
+  cp /etc/dcann/trust.txt /etc/dcann-rehearsal/
 
   for settings in dcann-gate:gate dcann-connector:connector dcann:node; do
     server=${settings%:*}

@@ -50,7 +50,7 @@ func TestRehearsalAlertFires(t *testing.T) {
 	const firing = `ALERTS{alertname="DcannRehearsalFails",alertstate="firing",server="registry"}`
 	rehearse := func(maxAge string) error {
 		_, err := try(dir, strings.Fields("dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended "+
-			"--metrics-file rehearsal.prom --max-age "+maxAge)...)
+			"--trust xa/trust.txt --metrics-file rehearsal.prom --max-age "+maxAge)...)
 		if _, left := os.Stat(filepath.Join(dir, "scratch")); left == nil {
 			t.Error("the rehearsal has left its directory behind")
 		}

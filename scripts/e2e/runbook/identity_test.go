@@ -71,7 +71,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	if files, _ := filepath.Glob(s.Path("backups/*.backup")); len(files) != 1 {
 		t.Fatalf("the full backups are %v, beside %s: expected one", files, changes)
 	}
-	s.ExpectOutput("with its changes up to", "restore --rehearse scratch backups")
+	s.ExpectOutput("writes left out: 0", "restore --rehearse scratch --trust trust.txt backups")
 	s.Run("audit --trust trust.txt --data auditor --once %s", s.nodes[0])
 }
 

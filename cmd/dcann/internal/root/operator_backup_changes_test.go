@@ -3,8 +3,11 @@ package root
 import (
 	"bytes"
 	"context"
+	"encoding/json/v2"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -114,6 +117,12 @@ func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
 		other := n.writeFile("other.txt", newBackedUpNode(t).mustRun("trust"))
 		metrics := n.file("rehearsal.prom")
 
+		n.mustRun("key", "new", "--out", n.file("new.pem"))
+		witness := "witness one " + strings.TrimSpace(n.mustRun("witness", "key", "--key", n.file("new.pem"), "--name", "w.example")) +
+			" https://w.example\n"
+		witnessed := n.writeFile("witnessed.txt", witness+strings.Replace(trust, "quorum none", "quorum one", 1))
+		signer := "data: data\nadmin: off\nlog-host: xa.example\ncheckpoint-key: " + n.file("new.pem") + "\n"
+
 		for _, test := range []struct {
 			flags  string
 			code   int
@@ -126,13 +135,22 @@ func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
 			{"--config CONFIG --trust " + ended, program.ExitOK, "was restored", ""},
 			{"--config CONFIG --trust " + key, program.ExitOK, "was restored", ""},
 			{"--config CONFIG --unverified", program.ExitOK, "may be forged", ""},
+			{"--config SIGNER --trust " + witnessed, program.ExitUsage, "quorum none", ""},
+			{"--config SIGNER --trust " + n.writeFile("none.txt", witness+trust), program.ExitOK, "was restored", ""},
+			{"--config WITNESSED --trust " + witnessed, program.ExitOK, "was restored", ""},
+			{"--config CONFIG --trust " + witnessed, program.ExitOK, "was restored", ""}, // a spare server, which signs nothing
+			{"--config SIGNER --rehearse SCRATCH --trust " + witnessed, program.ExitOK, "passed", ""},
 			{"--rehearse SCRATCH --trust " + other, program.ExitRefused, "does not know", ""},
-			{"--rehearse SCRATCH --unattended --metrics-file " + metrics, program.ExitOK, "key not checked", "0"},
+			{"--rehearse SCRATCH --unattended --metrics-file " + metrics, program.ExitRefused, "--trust FILE", "0"},
+			{"--rehearse SCRATCH --unverified", program.ExitOK, "key not checked", ""},
 			{"--rehearse SCRATCH --unattended --metrics-file " + metrics + " --trust " + key, program.ExitOK, "passed", "1"},
 		} {
 			dir := t.TempDir()
 			writeText(t, dir+"/node.yaml", "data: data\nadmin: off\n")
-			line := strings.NewReplacer("CONFIG", dir+"/node.yaml", "SCRATCH", dir+"/scratch").Replace(test.flags)
+			writeText(t, dir+"/signer.yaml", signer)
+			writeText(t, dir+"/witnessed.yaml", signer+"witnesses: "+witnessed+"\n")
+			line := strings.NewReplacer("CONFIG", dir+"/node.yaml", "SIGNER", dir+"/signer.yaml", "WITNESSED", dir+"/witnessed.yaml",
+				"SCRATCH", dir+"/scratch").Replace(test.flags)
 			code, stdout, stderr := n.run(t.Context(), strings.Fields("restore "+line+" "+n.backups)...)
 			if code != test.code || !strings.Contains(stdout+stderr, test.says) {
 				t.Errorf("restore %s: exit code %d, %s%s: expected %d and %q", line, code, stdout, stderr, test.code, test.says)
@@ -144,6 +162,45 @@ func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
 			want := `dcann_rehearsal_key_checked{server="registry"} ` + test.metric
 			if test.metric != "" && !bytes.Contains(n.read(metrics), []byte(want)) {
 				t.Errorf("restore %s: the metrics lack %s", line, want)
+			}
+		}
+	})
+}
+
+func TestRehearsalHasOneRecoveryPoint(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		n.backup()
+		n.writeAndBackUpChanges()
+		metrics := n.file("rehearsal.prom")
+		rehearse := []string{"restore", "--rehearse", n.file("scratch"), "--unattended", "--metrics-file", metrics,
+			"--trust", n.writeFile("trust.txt", n.mustRun("trust")), n.backups}
+
+		var result struct {
+			Found struct {
+				Reached time.Time `json:"reached"`
+				LeftOut *int      `json:"leftOut"`
+			} `json:"found"`
+		}
+		if err := json.Unmarshal([]byte(n.mustRun(append(rehearse, "-o", "json")...)), &result); err != nil || result.Found.LeftOut == nil {
+			t.Fatalf("the result is %+v, %v: expected the number of writes that are left out", result, err)
+		}
+
+		_, stdout, stderr := n.run(t.Context(), rehearse...)
+		points := regexp.MustCompile(`recovery point:? (?:about )?([0-9]\S+Z)`).FindAllStringSubmatch(stdout+stderr, -1)
+		for _, point := range points {
+			if shown, _ := time.Parse(time.RFC3339, point[1]); !shown.Equal(result.Found.Reached) {
+				t.Errorf("the text has the %s, but the JSON has %s", point[0], result.Found.Reached)
+			}
+		}
+		if len(points) == 0 || !strings.Contains(stdout, "writes left out: 0") {
+			t.Errorf("the text lacks the recovery point or the writes that are left out: %s%s", stdout, stderr)
+		}
+
+		for _, want := range []string{`writes_left_out{server="registry"} 0`,
+			fmt.Sprint(`recovery_point_timestamp_seconds{server="registry"} `, result.Found.Reached.Unix())} {
+			if !bytes.Contains(n.read(metrics), []byte(want)) {
+				t.Errorf("the metrics lack %s", want)
 			}
 		}
 	})

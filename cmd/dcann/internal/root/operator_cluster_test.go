@@ -45,6 +45,28 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	})
 }
 
+func TestClusterUpgradeFailsIfMemberHoldsItBack(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		for level, wantsRise := range map[string]bool{"1": true, "2": false} {
+			mux := http.NewServeMux()
+			mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
+				_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":` + level + `,` +
+					`"nodes":[{"name":"n1","leader":true,"maxLevel":3},{"name":"n2","maxLevel":2,"heardMillis":5}]}`))
+			})
+			raised := false
+			mux.HandleFunc("POST /level", func(w http.ResponseWriter, _ *http.Request) {
+				raised = true
+				w.WriteHeader(http.StatusNoContent)
+			})
+
+			code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
+			if code != program.ExitRefused || raised != wantsRise || !strings.Contains(stderr, "newer release on n2") {
+				t.Errorf("at version %s: exit code %d, raised: %t, %s: expected a failure that names n2", level, code, raised, stderr)
+			}
+		}
+	})
+}
+
 // TestClusterRemoveHonoursRetryFlag checks that --retry works for the operator's commands too. If the first try removed
 // a member and its answer was lost, the second finds no such member, and the command succeeds.
 func TestClusterRemoveHonoursRetryFlag(t *testing.T) {

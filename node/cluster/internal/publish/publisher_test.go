@@ -97,6 +97,19 @@ func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	noError(t, n.Signer.Fault())
 }
 
+// Until a leader begins the new log, a restored node still has the ended one. A policy for that log's key would stop all proofs.
+func TestRestoredNodeNamesNoKeyOfEndedLog(t *testing.T) {
+	n := newTestNode(t)
+	noError(t, n.publishNext())
+	n.LogSigner.Key = testkit.Key()
+	if n.Signer.Fault() == nil {
+		t.Fatal("a node with another key is healthy")
+	}
+
+	n.Signer.EndedEpoch = n.Signer.State.Timelines().Present().Epoch
+	noError(t, n.Signer.Fault())
+}
+
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
 func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
 	n := newTestNode(t)

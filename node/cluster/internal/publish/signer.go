@@ -35,6 +35,9 @@ type Signer struct {
 	StallTimeout time.Duration // how long signing may be slow before that is a fault
 	State        *state.Store
 
+	// EndedEpoch is the timeline that a restore or a recovery has ended, or 0. The state shows its log until a leader begins the next.
+	EndedEpoch uint64
+
 	// RecentlyPolled reports whether the leader is looking for a successor, and so needs a fresh result.
 	RecentlyPolled func() bool
 
@@ -139,6 +142,9 @@ func (s *Signer) checkSettings() error {
 	}
 	if s.LogSigner == nil {
 		return errNoKey
+	}
+	if published.Epoch == s.EndedEpoch { // nobody will sign this log again, so a policy for its key would stop all proofs
+		return nil
 	}
 
 	_, logName, _ := strings.Cut(published.Origin, "/")

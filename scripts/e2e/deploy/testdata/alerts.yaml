@@ -7,6 +7,7 @@ DcannNotReady: {at: 3, fires: [dcann_node_ready 1 0 0 0, dcann_ready 1 0 0 0], q
 DcannWarning: {at: 30, fires: [dcann_warning 1x30], quiet: [dcann_warning 0 1x29]}
 DcannDiskFillsUp: {at: 5, fires: [dcann_disk_free_bytes 1000000000x5], quiet: [dcann_disk_free_bytes 1100000000x5]}
 DcannCertificateExpires: {at: 1, fires: [dcann_certificate_warning 1x1], quiet: [dcann_certificate_warning 0x1]}
+DcannClusterVersionOutdated: {at: 1440, fires: [dcann_state_level_outdated 1x1440], quiet: [dcann_state_level_outdated 0 1x1439]}
 DcannSplitBrain: {at: 1, fires: [dcann_split_brain 0 1], quiet: [dcann_split_brain 1 0]}
 DcannBackupOld:
   at: 1815

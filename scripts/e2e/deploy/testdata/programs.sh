@@ -33,7 +33,7 @@ attestor=$(organisation attestor attestor --domain "localhost:$attestor_port")
 club=$(organisation club recipient --domain "localhost:$club_port" --use NonCommercialResearch:AgeRange)
 mkdir backups
 dcann backup --config xa/n1/node.yaml --dir backups --min-free 0
-dcann restore --rehearse scratch --unattended --metrics-file rehearsal.prom backups
+dcann restore --rehearse scratch --trust xa/trust.txt --unattended --metrics-file rehearsal.prom backups
 cat >questions.json <<'END'
 {"v": 1, "id": "age", "every": "quarter", "by": {"age": [18, 50]}, "edges": [0, 10],
  "texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}

@@ -15,8 +15,10 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/restore"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
@@ -36,24 +38,44 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 		o.sayReach(a, done)
 
 		h := done.Backup
-		found := restoredState{Country: h.Country, Created: h.Created, KeyChecked: done.Proved}
+		found := restoredState{Country: h.Country, Created: h.Created, KeyChecked: done.Proved,
+			Reached: done.Reached, LeftOut: done.LeftOut, LeftOutRecords: done.LeftOutRecords}
 		if err := found.inspect(ctx, dir); err != nil {
 			return none, fmt.Errorf("the check of the restored state failed: %w", err)
 		}
 
-		summary := fmt.Sprintf("backup of country %s as of %s, last journal entry %d; passports: %d; organisations: %d",
-			h.Country, h.Created.Format(time.RFC3339), found.Position, found.Passports, found.Organisations)
-		if done.Files > 0 {
-			summary += "; with its changes up to " + done.LastWrite.String()
-		}
-		if !done.Proved {
-			summary += "; key not checked, so a forged backup would pass: give --trust"
-		}
-		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.LastWrite).Time(),
-			MaxAge: backups.MaxIncrementalAge}
-		return backups.Findings{Summary: summary, Details: found, Points: []backups.RecoveryPoint{point}, KeyChecked: &done.Proved}, nil
+		return found.findings(done, o.unverified), nil
 	})
 }
+
+// findings judges a rehearsal by the time of the last checkpoint, because a forger can choose all later times.
+func (r restoredState) findings(done restore.Result, unverified bool) backups.Findings {
+	point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.Reached).Time(), MaxAge: backups.MaxIncrementalAge}
+	if registry.Millis(done.LastWrite).Time().Sub(point.Time) > maxCheckpointGap {
+		point.Advice = "the backups go on until " + done.LastWrite.String() + ", but without a signed checkpoint. " +
+			"dcann cluster status says why, as when the witnesses are down"
+	}
+
+	found := backups.Findings{
+		Summary: fmt.Sprintf("backup of country %s as of %s, last journal entry %d; passports: %d; organisations: %d; "+
+			"recovery point: %s; writes left out: %d",
+			r.Country, r.Created.Format(time.RFC3339), r.Position, r.Passports, r.Organisations, r.Reached, r.LeftOut),
+		Details:  r,
+		Points:   []backups.RecoveryPoint{point},
+		Registry: &backups.RegistryFindings{KeyChecked: r.KeyChecked, Reached: point.Time, LeftOut: r.LeftOut},
+	}
+	if !r.KeyChecked {
+		found.Summary += "; key not checked"
+	}
+	if !r.KeyChecked && !unverified {
+		found.Problem = errors.New("no trusted key proves these backups, so a forged one would look the same: " +
+			"give the registry's trust file with --trust FILE. If the registry signs no log, add --unverified")
+	}
+	return found
+}
+
+// maxCheckpointGap is well above the minute within which even an idle registry signs a checkpoint.
+const maxCheckpointGap = 5 * time.Minute
 
 // restoredState is what a rehearsal has found.
 type restoredState struct {
@@ -64,6 +86,11 @@ type restoredState struct {
 	Passports     int64     `json:"passports"`
 	Organisations int64     `json:"organisations"`
 	KeyChecked    bool      `json:"keyChecked"` // the last checkpoint has a trusted key
+
+	// As in the result of a real restore.
+	Reached        wire.Time     `json:"reached"`
+	LeftOut        int           `json:"leftOut"`
+	LeftOutRecords []registry.ID `json:"leftOutRecords"`
 }
 
 // inspect compares all rows of a data directory with the state's hash, and counts the records.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/restore"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -49,7 +51,10 @@ name a single backup, the change files beside it are replayed too, or else those
 The last checkpoint in the files must be signed by a key that you trust: the node's checkpoint key,
 or one from the policies that follow from its policy file, from its root zone, or from --trust. The
 time of that checkpoint is the recovery point. Later writes are restored if their signatures are
-valid, but some may be missing. A test restore without any key reports "key not checked".
+valid, but some may be missing. Later writes from abroad, such as an arrival, cannot be verified. The
+command leaves out these and the writes that depend on them, and lists each.
+
+A test restore without any key runs all other checks, and then fails.
 
 To add a node to a running cluster, you need no backup: joining copies all data.`,
 		Example: `  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt
@@ -57,8 +62,8 @@ To add a node to a running cluster, you need no backup: joining copies all data.
   dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt --trust trust.txt
   dcann restore --config /etc/dcann/node.yaml --plan
   dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
-  dcann restore --rehearse scratch --identity backup-key.txt copies
-  dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended --metrics-file rehearsal.prom`,
+  dcann restore --rehearse scratch --identity backup-key.txt --trust trust.txt copies
+  dcann restore --config backups.yaml --identity key.txt --trust trust.txt --rehearse scratch --unattended`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -83,7 +88,7 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	case err != nil:
 		return err
 	case o.PlanOnly:
-		a.Say("a plan checks no signature. To check the last checkpoint's key too, run a test restore (--rehearse)")
+		a.Say("a plan checks no signature, and only estimates the recovery point. A test restore (--rehearse) proves it")
 		r := restore.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes}
 		return r.PrintPlan(c.Context())
 	case o.Rehearsing:
@@ -135,6 +140,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 
 	a.Say("%s, was restored into %s", describeArchive(done.Backup), config.Data)
 	o.sayReach(a, done)
+	warnOfLostSettings(a, config, done.State)
 	if last, err := proof.ParseCheckpoint(done.State.Published); err == nil {
 		a.Say("the restored data has %d published entries of the log %s. "+
 			"The restore ends that log and starts one under a new origin (log name)", last.Size, last.Origin)
@@ -144,8 +150,22 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 		a.Now().UTC().Format(time.RFC3339))
 
 	shown := map[string]any{"reached": done.Reached, "proved": done.Proved, "lastWrite": done.LastWrite,
-		"index": done.State.Index, "stateHash": done.State.StateHash, "files": done.Files}
+		"index": done.State.Index, "stateHash": done.State.StateHash, "files": done.Files,
+		"leftOut": done.LeftOut, "leftOutRecords": done.LeftOutRecords}
 	return a.Show(shown, func(io.Writer) {})
+}
+
+// warnOfLostSettings says what protected the original registry, and does not protect the restored one.
+func warnOfLostSettings(a *program.Session, config node.Config, restored archive.Header) {
+	const signatureLine = "\n— " // the log's own comes first
+	if strings.Count(restored.Published, signatureLine) > 1 && !asksWitnesses(config) {
+		a.Say("WARNING: witnesses have cosigned the last checkpoint, but the settings have neither 'witnesses' nor 'zone-root'. " +
+			"If this node is to replace the registry, add the one that the registry had before you start the node")
+	}
+	if restored.ClusterVersion < state.MaxClusterVersion {
+		a.Say("WARNING: the restored data has cluster version %d, and this release supports %d: "+
+			"once all nodes run, raise it with dcann cluster upgrade", restored.ClusterVersion, state.MaxClusterVersion)
+	}
 }
 
 // restore puts a backup, and the changes that follow it, into the data directory of config.
@@ -154,7 +174,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 	replaying := a.Progress("change files")
 	r := restore.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
 		Progress: replaying.Count}
-	r.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
+	r.Unpack = func(in *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
 		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.At, Prepare: prepare})

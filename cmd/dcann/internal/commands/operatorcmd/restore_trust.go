@@ -27,9 +27,16 @@ import (
 func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restore.Trust, error) {
 	trust := restore.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", Test: o.Rehearsing, Unverified: o.unverified}
 	if a.TrustFile != "" {
-		keys, err := readLogKeys(a.TrustFile)
+		keys, hasQuorum, err := readLogKeys(a.TrustFile)
 		if err != nil {
 			return trust, program.Usagef("--trust: %w", err)
+		}
+
+		willSign := config.CheckpointKey != "" && !o.Rehearsing && !o.PlanOnly
+		if hasQuorum && willSign && !asksWitnesses(config) {
+			return trust, program.Usagef("%s requires witnesses, but the settings have neither 'witnesses' nor 'zone-root', "+
+				"so its users would reject all proofs of the restored registry. Add the setting that the registry had. "+
+				"If its witnesses are gone for good, pass a copy of that file with the line 'quorum none'", a.TrustFile)
 		}
 		trust.Keys = append(trust.Keys, restore.LogKeys(keys))
 	}
@@ -43,22 +50,24 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 	return trust, nil
 }
 
+func asksWitnesses(config node.Config) bool { return config.Witnesses != "" || config.ZoneRoot != "" }
+
 // readLogKeys returns the keys of a trust file's logs, the ended ones included. value may also be such keys, separated by commas.
-func readLogKeys(value string) (keys []string, _ error) {
+func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	keys = strings.Split(input.Token(value), ",")
 	if _, err := note.NewVerifier(keys[0]); err == nil {
-		return keys, nil
+		return keys, false, nil
 	}
 
 	text, err := program.ReadTrust(value)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	trust, err := proof.ParseLogs(text)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	return trust.LogKeys(), nil
+	return trust.LogKeys(), len(trust.Witnesses("")) > 0 && !trust.IsQuorum(nil), nil
 }
 
 // ownKey is the source of the node's checkpoint key. It has none for a sealed key that read leaves sealed.

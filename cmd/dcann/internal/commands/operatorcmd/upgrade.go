@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -34,8 +35,9 @@ time. It raises the cluster version to the highest that all members support, whi
 version's features. Afterwards, releases that do not support that version refuse to start on this
 data.
 
-The command lists any members that hold the version back, and changes nothing while a member is
-unreachable. JSON and metrics call the cluster version "level".`,
+If members with an older release hold the version back, the command raises it as far as they allow,
+names them, and exits with 1. It changes nothing while a member is unreachable. JSON and metrics
+call the cluster version "level".`,
 		Example:     `  dcann cluster upgrade --config D/n1/node.yaml`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
@@ -51,14 +53,22 @@ unreachable. JSON and metrics call the cluster version "level".`,
 				return err
 			}
 
-			raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
-			if next == o.ClusterVersion {
-				return a.Did(raised, "the cluster version is %d already; %s", o.ClusterVersion, limit)
+			done := fmt.Sprintf("the cluster version is %d already", next)
+			if next != o.ClusterVersion {
+				if err := op.post(c.Context(), wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(next), 10))); err != nil {
+					return err
+				}
+				done = fmt.Sprintf("the cluster version is %d, it was %d", next, o.ClusterVersion)
 			}
-			if err := op.post(c.Context(), wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(next), 10))); err != nil {
+
+			raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
+			if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion > next }) {
+				return a.Did(raised, "%s; %s", done, limit)
+			}
+			if err := a.Did(raised, "%s", done); err != nil {
 				return err
 			}
-			return a.Did(raised, "the cluster version is %d, it was %d; %s", next, o.ClusterVersion, limit)
+			return fmt.Errorf("%s: upgrade and restart those nodes, and run this command again", limit)
 		},
 	}
 	node.add(c)

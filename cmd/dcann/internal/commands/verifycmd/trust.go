@@ -47,7 +47,8 @@ new file. The output then keeps its witnesses and quorum, whatever a node says, 
 this country's log lines. During a key change, give --key twice.
 
 The leader confirms that the log is current. If there is no leader within --retry, the command
-prints the nodes' last log with a warning. It fails if a restored node has not started its new log.`,
+prints the nodes' last log with a warning, as it does for a new log that has no checkpoint yet. It
+fails if a restored node has not started its new log.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --from D/trust.txt > next-trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
@@ -158,6 +159,9 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 // first leader begins the new one. A linearizable read, as c makes them, waits for that leader.
 func presentKey(ctx context.Context, s *program.Session, c *client.Client) (string, error) {
 	key, err := c.CheckpointKey(ctx)
+	if errors.Is(err, client.ErrNoLog) {
+		return unconfirmedKey(ctx, s, fmt.Errorf("%w. dcann cluster status says why, as when its witnesses are down", err))
+	}
 	if err != nil {
 		return "", err
 	}
@@ -187,7 +191,7 @@ func presentKey(ctx context.Context, s *program.Session, c *client.Client) (stri
 	return key, nil
 }
 
-// unconfirmedKey returns the key of the latest log that the nodes state without a leader. One of them must rule out a pending
+// unconfirmedKey returns the key of the latest log that the nodes state without a proof. One of them must rule out a pending
 // restore, and none may report one. All are queried, because a node from before a restore may still run.
 func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) (string, error) {
 	urls := strings.Split(s.Registry, ",")
@@ -210,15 +214,19 @@ func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) 
 			ruledOut = true
 		}
 
-		_, epoch := proof.SplitOrigin(about.LogOrigin)
-		if about.CheckpointKey != "" && epoch >= latestEpoch {
-			key = about.CheckpointKey
+		stated := cmp.Or(about.CheckpointKey, about.NextCheckpointKey)
+		origin, _, _ := strings.Cut(stated, "+")
+		if _, epoch := proof.SplitOrigin(origin); stated != "" && epoch >= latestEpoch {
+			key = stated
 			latestEpoch = epoch
 		}
 	}
 
-	if key == "" || ctx.Err() != nil {
+	if ctx.Err() != nil {
 		return "", unconfirmed
+	}
+	if key == "" {
+		return "", fmt.Errorf("%w. With --key and --origin, this command asks no node", unconfirmed)
 	}
 	if !ruledOut {
 		return "", fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)

@@ -1,0 +1,168 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file leaves out the commands that only a checkpoint could prove, and that none covers.
+//
+// It runs after all files have passed their checks, because no state hash matches after an omission. It rewinds the state, and applies
+// the entries again without those commands. The ordinary rules then reject the writes that depend on them. The result follows from
+// the files alone, so all voters reach the same one.
+
+// maxListedRecords bounds Result.LeftOutRecords.
+const maxListedRecords = 1000
+
+// omitter applies a tape without its unproved commands.
+type omitter struct {
+	*replayer
+	group []editedEntry
+	bytes int // of group
+}
+
+// editedEntry is a taped entry, in which ticks may have replaced commands. A tick keeps the numbers of the other commands, from which
+// their salts are derived.
+type editedEntry struct {
+	tapedEntry
+	original *state.Batch
+	omitted  []bool // by command: it is unproved
+}
+
+// omitUnproved replaces the restored state with one that lacks the unproved commands.
+func (r *replayer) omitUnproved(ctx context.Context) error {
+	r.restore.Say("no checkpoint covers some writes that depend on the root zone, so the last entries are applied again without them")
+	if err := r.entries.tape.rewind(); err != nil {
+		return diskError(err)
+	}
+
+	o := omitter{replayer: r}
+	for taped, err := range r.entries.tape.entries() {
+		if err != nil {
+			return diskError(err)
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := o.add(taped); err != nil {
+			return err
+		}
+	}
+	if err := o.flush(); err != nil {
+		return err
+	}
+
+	if r.result.LeftOut > 0 {
+		r.warn("writes that are left out: %d. They are listed above, and their senders must repeat them. "+
+			"To keep them, if nobody else could write the files, restore again with --unverified", r.result.LeftOut)
+	}
+	return nil
+}
+
+func (o *omitter) add(taped tapedEntry) (err error) {
+	e := editedEntry{tapedEntry: taped}
+	if !taped.Entry.Configuration {
+		if e.original, err = state.DecodeBatch(taped.Entry.Data); err != nil {
+			return err
+		}
+		if err := o.edit(&e); err != nil {
+			return err
+		}
+	}
+
+	o.group = append(o.group, e)
+	o.bytes += len(e.Entry.Data)
+	if o.bytes < groupBytes {
+		return nil
+	}
+	return o.flush()
+}
+
+// edit takes the unproved commands out of an entry. After the first of them, it also takes out the commands that the original registry
+// rejected, because the new state might accept them.
+func (o *omitter) edit(e *editedEntry) (err error) {
+	edited := *e.original
+	edited.Commands = slices.Clone(edited.Commands)
+	e.omitted = make([]bool, len(edited.Commands))
+
+	for i, c := range e.original.Commands {
+		changed := e.Outcomes[i].Changed
+		e.omitted[i] = changed && needsCheckpoint(c.Type) && place{e.Entry.Index, i}.isAfter(o.entries.evidence.proved)
+		if e.omitted[i] && o.store.Shared == nil {
+			if err := o.diverge(e.Entry.Index); err != nil {
+				return err
+			}
+		}
+		if e.omitted[i] || !changed && o.store.Shared != nil {
+			edited.Commands[i] = state.TickProposal().Command()
+		}
+	}
+
+	if o.store.Shared != nil {
+		e.Entry.Data, err = edited.Encode()
+	}
+	return err
+}
+
+// diverge notes that the histories differ from the entry with this index on. Later journal positions shift, so the new timeline must
+// not share them.
+func (o *omitter) diverge(index uint64) error {
+	if err := o.flush(); err != nil {
+		return err
+	}
+
+	// The last checkpoint's seal may be in the same entry, before the omission.
+	position := max(o.store.NextPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
+	o.store.Shared = &fsm.Prefix{Position: position, Index: index - 1}
+	return nil
+}
+
+// flush applies the group, and reports each write that the state lacks afterwards.
+func (o *omitter) flush() error {
+	var entries []state.Entry
+	for _, e := range o.group {
+		entries = append(entries, e.Entry)
+	}
+	results, err := applyEntries(o.store, entries)
+	if err != nil {
+		return err
+	}
+
+	for n, e := range o.group {
+		for i, result := range results[n] {
+			was := e.Outcomes[i]
+			switch {
+			case result.BadSignature && (place{e.Entry.Index, i}).isAfter(o.entries.evidence.proved):
+				return fmt.Errorf("the signature in Raft entry %d is valid only under a key that nothing proves: the files are forged",
+					e.Entry.Index)
+			case !was.Changed || was.Partial: // no write was acknowledged
+			case e.omitted[i]:
+				o.report(e, i, "no checkpoint covers it")
+			case result.Err != nil:
+				o.report(e, i, "it depends on a write that is left out")
+			}
+		}
+	}
+
+	o.group = nil
+	o.bytes = 0
+	return nil
+}
+
+func (o *omitter) report(e editedEntry, command int, why string) {
+	what := e.original.Commands[command].Type.String()
+	if id := e.Outcomes[command].Record; id != "" {
+		what += " for " + string(id)
+		if listed := o.result.LeftOutRecords; len(listed) < maxListedRecords && !slices.Contains(listed, id) {
+			o.result.LeftOutRecords = append(listed, id)
+		}
+	}
+
+	o.result.LeftOut++
+	o.restore.Say("left out: %s, of %s: %s", what, wire.Time(e.original.Time), why)
+}
