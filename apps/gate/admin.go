@@ -115,13 +115,6 @@ func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
 	return found, err
 }
 
-// HasRun reports whether a gate has run on a store since the store was created or restored. It changes nothing.
-func HasRun(ctx context.Context, r storage.Rows) (bool, error) {
-	var storeRow rows.Gate
-	_, err := rows.NewStore(r).Read(ctx, rows.KeyGate, &storeRow)
-	return storeRow.Secret != nil, err
-}
-
 // Sweep does the maintenance that is due, such as purging expired files from the trash, now and at full speed. A gate does
 // the same in the background. A job that fails is retried ten minutes later.
 func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.Sweep(ctx) }

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"net/http"
+	"slices"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/damage"
@@ -59,7 +60,7 @@ func (g *Gate) assembleFiles() {
 	now := g.now
 
 	g.ownership = &ownership.Claim{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
-		TakesOver: !c.AcceptLoss.IsZero()}
+		TakesOver: slices.Contains(g.consent.parts, PartStore)}
 	g.trash = &trash.Bin{Store: s, Now: now, Provider: g.provider, ByInvitation: c.Invitations}
 	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
 	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now}

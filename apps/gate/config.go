@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -62,9 +63,19 @@ type Config struct {
 	// of files there too, unless the variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate serve although its stores lack data from before this time: see ErrWrongStore. It deletes
-	// nothing, and a later loss is still detected. The store remembers it. It must not be in the future.
+	// AcceptLoss lets the gate start once although it lacks data from before this time: see ErrWrongStore. It deletes
+	// nothing. It must not be in the future, and has no effect after a day.
 	AcceptLoss time.Time
+
+	// LostParts says which losses AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, one loss is covered.
+	LostParts []string
+
+	// SoleJournal says that no other gate uses Rows. A missing journal is then a loss, if a gate has run on the store.
+	SoleJournal bool
+
+	// SignOfPast is called if the store is new and the gate sees no sign of an earlier one. It returns a sentence with other
+	// evidence of that, or "". It may be nil.
+	SignOfPast func(context.Context) string
 
 	// Invitations lets only passports with an invitation become customers.
 	Invitations bool

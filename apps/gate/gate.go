@@ -34,8 +34,8 @@ import (
 // deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
 // called the issuer, and the id of its key) comes from the provider's record in the registry.
 
-// ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
-// Config.AcceptLoss.
+// ErrWrongStore says that the store, the journal, the files directory, the bucket or the upstream lacks data that the gate
+// had. See Config.AcceptLoss.
 var ErrWrongStore = rollback.ErrWrongStore
 
 // ErrBucketInUse says that a running gate with another store uses the bucket.
@@ -72,6 +72,8 @@ type Gate struct {
 	reacceptor  *places.Reacceptor
 	handler     http.Handler
 	health      storeHealth
+
+	consent consent // to the losses that this start has found
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -117,19 +119,29 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 // returns the gate's last stored identity.
 func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	c := g.config
+	var err error
+	if g.consent, err = readConsent(ctx, g.store, c); err != nil {
+		return rows.Identity{}, err
+	}
+	if err := g.checkLoss(ctx, lostJournal); err != nil { // before a new journal is created
+		return rows.Identity{}, err
+	}
 	j, err := journal.Open(c.Revocations, c.Log)
 	if err != nil {
 		return rows.Identity{}, err
 	}
 
-	// The marker file says which store the gate used last. claimStore refuses another store that lacks data.
+	// The marker file says which store the gate used last. Another store must not lack any of its data.
 	marker, err := rollback.MarkerOf(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
 	}
+	if err := g.checkLoss(ctx, lostStore(marker)); err != nil {
+		return rows.Identity{}, errors.Join(err, j.Close())
+	}
 
-	storeRow, last, err := claimStore(ctx, g.store, c, j.ID(), marker)
+	storeRow, last, err := claimStore(ctx, g.store, c, j.ID())
 	if err == nil {
 		options := rollback.Options{Replay: g.replayJournal, Now: g.now, Log: c.Log, ReadOnly: c.ReadOnly}
 		g.guard, err = rollback.NewGuard(ctx, g.store, options, j, storeRow, marker)
@@ -148,7 +160,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	}
 
 	// Check the files after the replay, which drops the rows of files that were removed permanently.
-	if err := checkFiles(ctx, g.store, c); err != nil {
+	if err := g.checkFilesAndUseConsent(ctx); err != nil {
 		return last, errors.Join(err, g.guard.Stop())
 	}
 	return last, nil

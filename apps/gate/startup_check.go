@@ -1,9 +1,13 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/ownership"
@@ -17,19 +21,70 @@ import (
 //
 // The main evidence is the marker file, which the gate keeps outside the store, beside its journal of revocations. It says
 // which store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
-// Config.AcceptLoss to a time, and the checks then ignore data from before that time.
+// Config.AcceptLoss (loss.go).
 //
 // Files at an upstream, an existing storage server behind the gate, are checked while the gate runs (files/upstream_check.go).
+
+// lossCheck returns the loss of one part of the gate's data, or nil. It writes nothing.
+type lossCheck func(context.Context, rows.Store, Config) (*rollback.Loss, error)
+
+// checkLoss returns an error if find reports a loss that the provider has not accepted. It then checks the files too, so that
+// the provider learns of all losses at once.
+func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
+	loss, err := find(ctx, g.store, g.config)
+	if loss == nil || err != nil {
+		return err
+	}
+
+	losses := []rollback.Loss{*loss}
+	ofFiles, err := lostFiles(ctx, g.store, g.config)
+	if err != nil {
+		return err
+	}
+	if ofFiles != nil {
+		losses = append(losses, *ofFiles)
+	}
+	return g.consent.check(g.now(), losses)
+}
+
+// checkFilesAndUseConsent is the last startup check.
+func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
+	loss, err := lostFiles(ctx, g.store, g.config)
+	if err != nil {
+		return err
+	}
+
+	if loss != nil {
+		err = g.consent.check(g.now(), []rollback.Loss{*loss})
+	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
+		g.consent.parts = []string{PartFiles} // no start can see that loss
+	}
+	if err != nil {
+		return err
+	}
+	return g.consent.use(ctx, g.store)
+}
+
+// lostJournal keeps a gate from starting a second journal for its store. A restore with the first one would lack the
+// revocations in the second. On a shared store, each new gate starts a journal.
+func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
+	if _, err := os.Stat(c.Revocations); !c.SoleJournal || !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+
+	var storeRow rows.Gate
+	if _, err := s.Read(ctx, rows.KeyGate, &storeRow); storeRow.Secret == nil || err != nil { // new, or just restored
+		return nil, err
+	}
+	return &rollback.Loss{Part: PartJournal, Cause: "the gate has run before, but its revocation journal " + c.Revocations +
+		" does not exist. Mount its disk, or correct the setting revocations. If you accept its loss, make a backup afterwards",
+	}, checkStoreRow(storeRow, c)
+}
 
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
 // describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
 // rejects, so that a restore can still fill that store.
-func claimStore(ctx context.Context, s rows.Store, c Config, journal string,
-	marker rollback.Marker) (storeRow rows.Gate, last rows.Identity, _ error) {
-	if err := checkNewStore(ctx, s, c); err != nil {
-		return storeRow, last, err
-	}
-
+func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.Gate, last rows.Identity, _ error) {
 	// Read the mark before the store, or a running gate could put a stamp into it that the transaction does not see.
 	lastMark, err := markAtStartup(ctx, c)
 	if err != nil {
@@ -39,7 +94,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string,
 	err = s.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		storeRow = rows.Gate{Format: rows.FormatNewest, Provider: c.Provider}
 		t.Get(rows.KeyGate, &storeRow)
-		if err := checkStoreRow(storeRow, c, marker); err != nil {
+		if err := checkStoreRow(storeRow, c); err != nil {
 			return err
 		}
 
@@ -48,9 +103,6 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string,
 			t.Put(rows.KeyGate, storeRow)
 			// In a restored store, rows.KeyCopy still holds back all gates.
 			rollback.AddOwners(t, storeRow.StoreID(), journal, rollback.OwnersBranch(t, storeRow.StoreID()))
-		}
-		if c.AcceptLoss.Unix() > t.AcceptedLoss() {
-			t.Put(rows.KeyLoss, c.AcceptLoss.Unix())
 		}
 
 		ownership.Inherit(t, storeRow.StoreID(), journal)
@@ -61,7 +113,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string,
 	return storeRow, last, err
 }
 
-// markAtStartup returns the mark in the gate's bucket, if there is one. Like checkFiles, it fails only if the bucket is down.
+// markAtStartup returns the mark in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is down.
 // After any other failure the gate starts, and Ready warns.
 func markAtStartup(ctx context.Context, c Config) (ownership.Mark, error) {
 	bucket, ok := c.Blobs.(storage.Marker)
@@ -76,15 +128,11 @@ func markAtStartup(ctx context.Context, c Config) (ownership.Mark, error) {
 	return found, nil
 }
 
-// checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.
-func checkStoreRow(storeRow rows.Gate, c Config, marker rollback.Marker) error {
+// checkStoreRow compares the store's gate row with the configuration.
+func checkStoreRow(storeRow rows.Gate, c Config) error {
 	if err := rows.CheckFormat("the gate's store", storeRow.Format, rows.FormatNewest); err != nil {
 		return err
 	}
-
-	lossAccepted := marker.LastWrite/1e6 <= c.AcceptLoss.Unix() // LastWrite is in microseconds
-	// A restore leaves Secret empty, and the first start sets it.
-	firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
 
 	switch {
 	case storeRow.Provider != c.Provider:
@@ -94,16 +142,37 @@ func checkStoreRow(storeRow rows.Gate, c Config, marker rollback.Marker) error {
 		return errors.New("the gate's store is from a rehearsal, and no gate starts on it: restore without --rehearse")
 	case storeRow.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
-	case !marker.MissingFrom(storeRow) || lossAccepted: // the store has the gate's last write, or need not have it
-		return nil
-	case firstStartAfterRestore: // the provider has chosen this backup
-		return nil
-	case storeRow.Unused():
-		return rollback.WrongStore(c.Resolver.Now(),
-			"the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
 	}
-	return rollback.WrongStore(c.Resolver.Now(),
-		"the gate with the journal %s last ran on another store, and this one lacks its latest writes. "+findStore, c.Revocations)
+	return nil
+}
+
+// lostStore returns the check that compares the store with the marker file of the gate's last run.
+func lostStore(marker rollback.Marker) lossCheck {
+	return func(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
+		storeRow := rows.Gate{Format: rows.FormatNewest, Provider: c.Provider}
+		used, err := s.Read(ctx, rows.KeyGate, &storeRow)
+		if err := cmp.Or(err, checkStoreRow(storeRow, c)); err != nil {
+			return nil, err
+		}
+
+		// A restore leaves Secret empty, and the first start sets it. The provider has chosen that backup.
+		firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
+		lacksWrites := marker.MissingFrom(storeRow) && !firstStartAfterRestore
+
+		var cause string
+		switch {
+		case lacksWrites && storeRow.Unused():
+			cause = "the store is empty, but the gate with the journal " + c.Revocations + " had customers"
+		case lacksWrites:
+			cause = "the gate with the journal " + c.Revocations + " last ran on another store, and this one lacks its latest writes"
+		case !used:
+			cause, err = signOfEarlierStore(ctx, c)
+		}
+		if cause == "" {
+			return nil, err
+		}
+		return &rollback.Loss{Part: PartStore, Cause: cause + ". " + findStore, LastWrite: time.UnixMicro(marker.LastWrite).Unix()}, nil
+	}
 }
 
 const findStore = `Mount the data disk, correct the setting data or store, or run "dcann gate restore" with the newest backup`
@@ -111,53 +180,57 @@ const findStore = `Mount the data disk, correct the setting data or store, or ru
 // maxProbes limits the number of blobs that a startup check examines.
 const maxProbes = 100
 
-// checkNewStore rejects an empty store if the blob store has blobs of this provider. That detects a missing disk even if the
+// signOfEarlierStore says why an empty store is not the gate's first, or returns "". It detects a missing disk even if the
 // journal and its marker file were on the same disk.
-func checkNewStore(ctx context.Context, s rows.Store, c Config) error {
-	if used, err := s.Read(ctx, rows.KeyGate, new(rows.Raw)); used || err != nil {
-		return err
-	}
-	lister, ok := c.Blobs.(storage.Lister)
-	if !ok || !c.AcceptLoss.IsZero() {
-		return nil
+func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
+	var sign string
+	if lister, ok := c.Blobs.(storage.Lister); ok {
+		probes := 0
+		err := lister.List(ctx, func(name string) error {
+			if (files.Origin{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
+				sign = "the bucket or the files directory has this gate's files"
+			}
+			if probes++; probes == maxProbes || sign != "" {
+				return rows.ErrStopIteration
+			}
+			return nil
+		})
+		if err := rows.IgnoreStop(err); err != nil {
+			return "", err
+		}
 	}
 
-	probes := 0
-	return rows.IgnoreStop(lister.List(ctx, func(name string) error {
-		if (files.Origin{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
-			return rollback.WrongStore(c.Resolver.Now(),
-				"the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
-		}
-		probes++
-		if probes == maxProbes {
-			return rows.ErrStopIteration
-		}
-		return nil
-	}))
+	if sign == "" && c.SignOfPast != nil {
+		sign = c.SignOfPast(ctx)
+	}
+	if sign == "" {
+		return "", nil
+	}
+	return "the store is empty, but " + sign, nil
 }
 
-// checkFiles rejects a directory, bucket or upstream setting under which all of the store's files would be missing. A few
+// lostFiles reports a directory, bucket or upstream setting under which all of the store's files would be missing. A few
 // missing files count as damage, and do not stop the gate.
-func checkFiles(ctx context.Context, s rows.Store, c Config) error {
-	now := c.Resolver.Now()
+func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
+	lost := func(cause string) *rollback.Loss { return &rollback.Loss{Part: PartFiles, Cause: cause} }
 	if folders, err := files.KnownFolders(ctx, s); err != nil {
-		return err
+		return nil, err
 	} else if len(folders) > 0 && c.Upstream == nil {
-		return rollback.WrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")
+		return lost("the customers' files are at an upstream, but the setting upstream is empty. Set it again"), nil
 	}
 
-	// One blob that exists is enough: it clears the error and ends the sample.
-	var result error
+	// One blob that exists is enough: it clears the loss and ends the sample.
+	var loss *rollback.Loss
 	err := sampleFiles(ctx, s, func(f rows.File) error {
 		if c.Blobs == nil {
-			return rollback.WrongStore(now,
-				"the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
+			loss = lost("the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
+			return rows.ErrStopIteration
 		}
 
 		content, err := c.Blobs.Open(ctx, f.Blob)
 		switch {
 		case errors.Is(err, storage.ErrNotFound):
-			result = rollback.WrongStore(now, "the customers' files are not in the bucket or the files directory. "+
+			loss = lost("the customers' files are not in the bucket or the files directory. " +
 				"Mount their disk, correct the setting bucket or data, or copy the files there")
 			return nil
 		case errors.Is(err, storage.ErrUnavailable):
@@ -166,13 +239,10 @@ func checkFiles(ctx context.Context, s rows.Store, c Config) error {
 			_ = content.Close() // nothing was read
 		}
 
-		result = nil
+		loss = nil
 		return rows.ErrStopIteration
 	})
-	if err != nil {
-		return err
-	}
-	return result
+	return loss, err
 }
 
 // sampleFiles calls fn for the first files in the store, and then for one file in every rows.PageSize, so that the sample covers

@@ -37,6 +37,7 @@ var storeRules = map[string]func(storeScene){
 	"wrong store":     checkWrongStoreRefused,
 	"wrong files":     checkWrongFilesRefused,
 	"accepted loss":   checkAcceptLoss,
+	"lost journal":    checkConsentCoversOnlyItsLosses,
 	"stale migration": checkStaleMigrationRefused,
 	"emptied store":   checkEmptiedStoreRefused,
 	"purge":           checkPurgeSurvivesRestore,
@@ -250,10 +251,40 @@ func checkAcceptLoss(s storeScene) {
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	// Go back to the first stores. The time in between is reported as lost.
+	s.Pass(time.Second) // that store has used the consent of this second
 	first.AcceptLoss = s.Now()
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
 	s.equal("lost spans", len(s.lostSpans()), 1)
+}
+
+// checkConsentCoversOnlyItsLosses accepts the loss of a journal, while and before the files are missing too.
+func checkConsentCoversOnlyItsLosses(s storeScene) {
+	withFiles := s.vault.Config
+	withFiles.SoleJournal = true
+	withFiles.Revocations += "-lost"
+	withoutFiles := withFiles
+	noFiles(&withoutFiles)
+	s.Stores(&withoutFiles)
+
+	s.wantStartRefused(withFiles, "Z/journal")
+	s.wantStartRefused(withoutFiles, "Z/journal+files")
+	for _, parts := range [][]string{nil, {gate.PartJournal}, {gate.PartFiles}} {
+		withoutFiles.AcceptLoss, withoutFiles.LostParts = s.Now(), parts
+		s.wantStartRefused(withoutFiles, "Z/journal+files")
+	}
+
+	withFiles.AcceptLoss, withFiles.LostParts = s.Now().Add(-25*time.Hour), []string{gate.PartJournal}
+	s.wantStartRefused(withFiles, "Z/journal")
+	withFiles.AcceptLoss = s.Now()
+	s.start(withFiles)
+	s.noError(s.read(s.holder()))
+
+	// The consent stays in the settings, and covers no later loss.
+	withoutFiles.LostParts = nil
+	s.wantStartRefused(withoutFiles, "Z/files")
+	withFiles.Revocations += "-again"
+	s.wantStartRefused(withFiles, "Z/journal")
 }
 
 // checkStaleMigrationRefused checks that a write after the backup invalidates both the backup and a store migrated from it.

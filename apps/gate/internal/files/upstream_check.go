@@ -83,7 +83,7 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return wrapUpstreamError(rollback.WrongStore(u.Now(), lostFolders))
+			return wrapUpstreamError(rollback.WrongStore(u.Now(), rollback.Loss{Part: rollback.PartFiles, Cause: lostFolders}))
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
 
 	err := u.verify(ctx)
 	if errors.Is(err, rollback.ErrWrongStore) {
-		return []string{lostFolders + `. If the folders are lost, see --accept-loss in "dcann gate --help"`}, nil
+		return []string{lostFolders + ". If the folders are lost, start the gate once with --accept-loss TIME/files"}, nil
 	}
 	return nil, err
 }

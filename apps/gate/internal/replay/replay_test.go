@@ -82,9 +82,9 @@ func fileStatus(txn *rows.Txn) string {
 // one journal, or in those of several gates, which replay them in any order and more than once.
 func TestReplayInAnyOrder(t *testing.T) {
 	for entries, want := range map[string]string{
-		"9 delete v1":                                "live",
-		"11 delete v1":                               "in trash",
-		"11 delete v1, 12 undelete v1":               "live",
+		"9 delete v1":                  "live",
+		"11 delete v1":                 "in trash",
+		"11 delete v1, 12 undelete v1": "live",
 		"11 delete v1, 12 undelete v1, 13 delete v1": "in trash",
 		"12 delete v2":                               "in trash",
 		"12 delete v2, 13 undelete v2":               "live",

@@ -127,17 +127,3 @@ func (f Marker) MissingFrom(storeRow rows.Gate) bool {
 	writtenAfterRestore := time.UnixMicro(f.LastWrite).Unix() > storeRow.Restored
 	return neverRestored || writtenAfterRestore
 }
-
-// ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
-// gate.Config.AcceptLoss.
-var ErrWrongStore = errors.New("the gate's data is missing")
-
-// WrongStore returns ErrWrongStore with a cause, and with advice on how to accept the loss.
-func WrongStore(now time.Time, format string, args ...any) error {
-	return fmt.Errorf("%w: %s. To continue without that data, start the gate once with --accept-loss %s", ErrWrongStore,
-		fmt.Sprintf(format, args...), now.UTC().Format(time.RFC3339))
-}
-
-// ErrStoreReplaced says that the store is no longer the one that the gate started with.
-var ErrStoreReplaced = fmt.Errorf("%w: the store was emptied or replaced while the gate ran. "+
-	"Put the original store back or finish the restore, and then restart the gate", ErrWrongStore)

@@ -42,9 +42,10 @@ const (
 // grant's name, and "path" a place's path.
 const (
 	KeyGate      = "!gate"      // Gate; sorts first
+	KeyConsents  = "!ok-losses" // gate.usedConsents
 	KeyCopy      = "!is-copy"   // ownership.CopyRow
 	KeyIdentity  = "!identity"  // Identity
-	KeyLoss      = "!loss"      // the latest gate.Config.AcceptLoss
+	KeyLoss      = "!loss"      // the time of the last accepted loss of files
 	KeyMonth     = "!month"     // the last month for which the meter's pass ran
 	KeyOwners    = "!owners"    // rollback.ownersRow
 	KeyScrub     = "!scrub"     // Scrub
@@ -375,7 +376,7 @@ func (t *Txn) AllPlaces(holder registry.ID) (all Place) {
 	return all
 }
 
-// AcceptedLoss returns the latest gate.Config.AcceptLoss of any gate on this store, or 0.
+// AcceptedLoss returns the time of the last loss of files that was accepted at any gate on this store, or 0.
 func (t *Txn) AcceptedLoss() (until int64) {
 	t.Get(KeyLoss, &until)
 	return until

@@ -184,6 +184,7 @@ func TestGateWithLostJournalRequiresAcceptLoss(t *testing.T) {
 		f.resultOf("config check %s", f.config).expect(program.ExitOK, "does not exist, so the gate will refuse to start")
 		f.expectGate(program.ExitUsage, "correct the setting revocations")
 		hint := regexp.MustCompile(`--accept-loss ([^\s,]+)`).FindStringSubmatch(f.expectGate(program.ExitUsage, "does not exist"))
+		f.expectGate(program.ExitUsage, "does not exist", "--accept-loss", strings.Replace(hint[1], "journal", "files", 1))
 		f.start("--accept-loss", hint[1])
 		f.stop(syscall.SIGTERM)
 		f.start()

@@ -2,15 +2,11 @@ package gatecmd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
-	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 )
@@ -40,26 +36,12 @@ func (r *role) checkJournalPath(s *server.Settings) error {
 	return nil
 }
 
-// checkJournalExists refuses to start a second journal for a local store. A restore with the first one would lack the revocations
-// in the second. On a shared store, each new gate starts a journal.
-func (r *role) checkJournalExists(ctx context.Context, env *server.Env, store storage.Rows) error {
-	if !r.lacksJournal(env.Settings) {
-		return nil
-	}
-	if hasRun, err := gate.HasRun(ctx, store); !hasRun {
-		return err
-	}
-	return program.Usagef("the gate has run before, but its revocation journal %s does not exist: mount its disk, or correct "+
-		"the setting revocations. If the journal is lost, start once with --accept-loss %s, and make a backup",
-		r.revocationsPath(env.Settings), env.Session.Now().UTC().Format(time.RFC3339))
-}
-
-// lacksJournal reports whether a local store has no journal, and the provider has not accepted that.
+// lacksJournal reports whether a local store has no journal.
 func (r *role) lacksJournal(s *server.Settings) bool {
-	return r.stores.store == "" && r.acceptLoss.at.IsZero() && isAbsent(r.revocationsPath(s))
+	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// Forecast is checkJournalExists without opening the store, which a running gate has locked. So it cannot tell a store that has
+// Forecast looks for a lost journal without opening the store, which a running gate has locked. So it cannot tell a store that has
 // run from one that was just restored.
 func (r *role) Forecast(s *server.Settings) []string {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
@@ -67,7 +49,7 @@ func (r *role) Forecast(s *server.Settings) []string {
 	}
 	return []string{"the revocation journal " + r.revocationsPath(s) + " does not exist, so the gate will refuse to start " +
 		"unless its store was just restored: mount the journal's disk, or correct the setting revocations. " +
-		"If the journal is lost, start once with --accept-loss"}
+		"If the journal is lost, start once with the --accept-loss that the gate's error gives"}
 }
 
 // Warnings tells the provider of an existing gate to move its journal.

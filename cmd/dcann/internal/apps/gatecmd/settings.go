@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -31,7 +32,7 @@ type role struct {
 	keepGrants  time.Duration
 	scrubEvery  time.Duration
 	minFree     uint64
-	acceptLoss  timeFlag
+	acceptLoss  lossFlag
 	outage      time.Duration
 	follow      server.Follow
 }
@@ -56,25 +57,34 @@ func (r *role) Add(s *server.Settings) {
 	program.AllowNever(f, "0s", "keep-grants")
 	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often to read and verify all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
-		"serve even though the stores have lost data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
+		"start once although data is lost; the gate's error gives the value, such as 2026-07-01T12:00:00Z/journal+files")
 	process.Annotate(f, process.IsPath, "revocations")
 }
 
-// timeFlag is a time by RFC 3339, or empty.
-type timeFlag struct{ at time.Time }
-
-func (*timeFlag) Type() string { return "time" }
-
-func (f *timeFlag) String() string {
-	if f.at.IsZero() {
-		return ""
-	}
-	return f.at.Format(time.RFC3339)
+// lossFlag is a time by RFC 3339, and after a slash the parts of the gate's data that were missing then. It may be empty.
+type lossFlag struct {
+	text  string
+	at    time.Time
+	parts []string
 }
 
-func (f *timeFlag) Set(text string) (err error) {
-	if f.at, err = time.Parse(time.RFC3339, text); err != nil && text != "" || f.at.After(time.Now()) {
-		return errors.New("expected a time in the past, such as 2026-07-01T12:00:00Z")
+func (*lossFlag) Type() string     { return "loss" }
+func (f *lossFlag) String() string { return f.text }
+
+func (f *lossFlag) Set(text string) (err error) {
+	*f = lossFlag{text: input.Token(text)}
+	at, parts, named := strings.Cut(f.text, "/")
+	if f.at, err = time.Parse(time.RFC3339, at); err != nil && f.text != "" || f.at.After(time.Now()) {
+		return errors.New("expected a time in the past and what is lost, such as 2026-07-01T12:00:00Z/journal+files")
+	}
+	if named {
+		f.parts = strings.Split(parts, "+")
+	}
+
+	for i, typed := range f.parts {
+		if f.parts[i], err = input.OneOf(typed, gate.PartStore, gate.PartFiles, gate.PartJournal); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -1,0 +1,41 @@
+package rollback
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// ErrWrongStore says that the store, the journal, the files directory, the bucket or the upstream lacks data that the gate
+// had. See gate.Config.AcceptLoss.
+var ErrWrongStore = errors.New("the gate's data is missing")
+
+// ErrStoreReplaced says that the store is no longer the one that the gate started with.
+var ErrStoreReplaced = fmt.Errorf("%w: the store was emptied or replaced while the gate ran. "+
+	"Put the original store back or finish the restore, and then restart the gate", ErrWrongStore)
+
+// The parts of a gate's data that can be lost separately.
+const (
+	PartStore   = "store"
+	PartFiles   = "files"
+	PartJournal = "journal"
+)
+
+// Loss is a part of the gate's data that is missing.
+type Loss struct {
+	Part      string
+	Cause     string // with advice on finding the data
+	LastWrite int64  // when that data was last written, in Unix seconds; 0 if unknown
+}
+
+// WrongStore returns ErrWrongStore with the causes, and with the flag that accepts exactly these losses.
+func WrongStore(now time.Time, losses ...Loss) error {
+	var causes, parts []string
+	for _, l := range losses {
+		causes = append(causes, l.Cause)
+		parts = append(parts, l.Part)
+	}
+	return fmt.Errorf("%w: %s. To continue without that data, start the gate once with --accept-loss %s/%s", ErrWrongStore,
+		strings.Join(causes, ". Also, "), now.UTC().Format(time.RFC3339), strings.Join(parts, "+"))
+}
