@@ -36,7 +36,7 @@ import (
 //	POST /level             raises the cluster version (a number); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
-//	POST /cluster/found     founds the registry, if the nodes wait for that (Config.ManualFounding)
+//	POST /cluster/found     founds the registry, if the nodes wait for that (Config.WaitsForFounding)
 //	POST /cluster/join      wire.Join: adds a member; unless it is a replica, it becomes a voter once it
 //	                        has caught up
 //	POST /cluster/remove    wire.Remove: removes a member

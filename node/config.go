@@ -70,8 +70,8 @@ type Config struct {
 	// has stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
 	Nodes []peerrpc.Peer
 
-	// ManualFounding makes a node without data wait for dcann cluster found, unless it can join its registry. Set it
-	// wherever nodes can start by themselves on empty disks, as in containers: founding a registry twice forks its log.
+	// ManualFounding makes a test country's node without data wait for dcann cluster found, unless it can join its registry.
+	// A real country's node always waits, because founding a registry twice forks its log.
 	ManualFounding bool
 
 	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its

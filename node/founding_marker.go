@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/registry"
 )
 
 // foundingMarkers are the paths of marker files, which record that this node's registry has been founded (bootstrapped).
@@ -55,6 +56,21 @@ const resetMarkerFile = "founded"
 // signsOfFounding returns the existing markers, including that of a reset. Each of them forbids a founding.
 func (n *Node) signsOfFounding() foundingMarkers {
 	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).existing()
+}
+
+// RegistryCountry returns the country that the settings or the file of the first policy name, or "".
+func (c Config) RegistryCountry() registry.Country {
+	if _, policy, err := readPolicy(c.Policy); err == nil {
+		return policy.Country
+	}
+	return c.Country
+}
+
+// WaitsForFounding reports whether a node without data founds a registry only at its operator's request. In a real country
+// it always does, because a rebuilt server may have no sign of its past.
+func (c Config) WaitsForFounding() bool {
+	country := c.RegistryCountry()
+	return c.ManualFounding || country != "" && !country.UserAssigned()
 }
 
 // foundingIsRefused asks Parts.CheckFounding if nothing else keeps this node from founding a registry. That covers a rebuilt

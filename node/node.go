@@ -60,7 +60,7 @@ type Node struct {
 	markerMissing    atomic.Bool  // the founding marker could not be written
 	hasOldData       atomic.Bool  // a reset has kept data aside, and they are not deleted yet
 
-	manualFounding bool // by its setting, or by Parts.CheckFounding
+	manualFounding bool // by Config.WaitsForFounding, or by Parts.CheckFounding
 
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
@@ -82,7 +82,7 @@ type Node struct {
 // Run. version is the version of the software. ctx limits only the opening. The caller must close the node,
 // also after Run.
 //
-// In a cluster, and with Config.ManualFounding, Open does not open the state and the Raft log. Run opens them, because
+// In a cluster, and with Config.WaitsForFounding, Open does not open the state and the Raft log. Run opens them, because
 // it can answer health probes while it waits.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the
@@ -166,7 +166,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markers.advice())
 	}
 
-	n.manualFounding = n.config.ManualFounding || n.foundingIsRefused(ctx, hasData)
+	n.manualFounding = n.config.WaitsForFounding() || n.foundingIsRefused(ctx, hasData)
 
 	if err := n.listen(); err != nil {
 		return err

@@ -267,7 +267,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 // announceReady writes the marker file which records that the registry was founded, and closes the channel of Ready. It
 // must run only once.
 func (n *Node) announceReady() {
-	if err := n.foundingMarkers().write(); err != nil && n.isFounder() && !n.config.ManualFounding {
+	if err := n.foundingMarkers().write(); err != nil && n.isFounder() && !n.config.WaitsForFounding() {
 		n.markerMissing.Store(true)
 		n.log.Warn(markerWarning, "error", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/apps/connector/login"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/backups/frames"
 	"github.com/dcann/dcann/registry"
@@ -56,7 +57,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 		}
 		out.Frame(frameRow, keyFormat, format)
 		return r.Scan("", "", func(key string, value []byte) bool {
-			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) {
+			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) && !login.IsKeyRow(key) {
 				out.Frame(frameRow, key, value)
 			}
 			return out.Err == nil
@@ -73,13 +74,24 @@ func VerifyBackup(backup io.Reader) (Backup, error) {
 	return readBackup(backup, func(string, []byte) error { return nil })
 }
 
-func readBackup(backup io.Reader, row func(key string, value []byte) error) (b Backup, _ error) {
-	in := frames.NewReader(backup)
+// ReadBackupHeader reads only the start of a backup.
+func ReadBackupHeader(backup io.Reader) (Backup, error) { return readHeader(frames.NewReader(backup)) }
+
+func readHeader(in *frames.Reader) (b Backup, _ error) {
 	if !in.Begins(backupMagic) {
 		return b, errors.New("this is not the backup of a connector")
 	}
 	if in.Next() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
 		return b, frames.ErrDamaged
+	}
+	return b, nil
+}
+
+func readBackup(backup io.Reader, row func(key string, value []byte) error) (Backup, error) {
+	in := frames.NewReader(backup)
+	b, err := readHeader(in)
+	if err != nil {
+		return b, err
 	}
 
 	for ; ; b.Rows++ {
@@ -102,7 +114,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (b B
 }
 
 // Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run
-// again.
+// again. The restored connector makes new login keys, because those of the backup may have been replaced after a leak.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, error) {
 	var format []byte
 	waiting := map[string][]byte{}
@@ -120,6 +132,9 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 		if key == keyFormat {
 			format = value
 			return empty(ctx, to)
+		}
+		if login.IsKeyRow(key) { // older backups have them
+			return nil
 		}
 		waiting[key] = value
 		if len(waiting) < batch {

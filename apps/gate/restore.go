@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/backup"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/backups/frames"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -122,4 +123,10 @@ func restoredOf(r backup.Result) Restored {
 	}
 	restored.journals = &all
 	return restored
+}
+
+// BackupProvider reads the start of a backup, and returns whose gate has made it.
+func BackupProvider(r io.Reader) (registry.ID, error) {
+	h, err := backup.ReadHeader(frames.NewReader(r))
+	return h.Provider, err
 }

@@ -13,6 +13,7 @@ import (
 
 // ChangeSource is a running node of a registry.
 type ChangeSource struct {
+	Country  registry.Country
 	Series   string // the same as Result.Series in its backups
 	Timeline string // the ID of its current lastbackup.Timeline
 	Head     Range  // the node's current position
@@ -48,6 +49,9 @@ func (o *Output) SaveChanges(ctx context.Context, from ChangeSource) (saved Save
 		return saved, err
 	}
 	defer j.store.close()
+	if err := j.checkEncryption(ctx, from.Country, from.Series); err != nil {
+		return saved, err
+	}
 
 	c, err := j.readChain(ctx, from)
 	if err != nil {

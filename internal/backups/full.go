@@ -30,7 +30,7 @@ func (j job) copyBackup(destination io.Writer, stream Stream) (Result, int64, er
 }
 
 func (j job) saveToStdout(ctx context.Context) error {
-	stream, err := j.source.Open()
+	stream, err := j.openBackup(ctx)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (j job) saveToFile(ctx context.Context) error {
 	}
 	defer file.discard()
 
-	stream, err := j.source.Open()
+	stream, err := j.openBackup(ctx)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (j job) tryPutDated(ctx context.Context, ifGood Condition, expectedSize *in
 	if err != nil {
 		return savedBackup{}, err
 	}
-	stream, err := j.source.Open()
+	stream, err := j.openBackup(ctx)
 	if err != nil {
 		return savedBackup{}, err
 	}

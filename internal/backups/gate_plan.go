@@ -28,6 +28,8 @@ type GateOptions struct {
 	Replay   []string    // the paths of live journals, or the locations of pieces
 	Accepted time.Time   // a journal's copy counts as complete if it reaches this time
 
+	Migrating bool // the backup is complete, and needs no stored journal
+
 	// Where the customers' files are. The default is the gate's own disk.
 	HasUpstream, HasBucket, StoresUnknown bool
 }
@@ -126,8 +128,7 @@ func (p *GatePlan) Close() {
 func (p *GatePlan) chooseBackup(ctx context.Context) error {
 	ch := p.choice
 	if ch.File != "" {
-		p.Backup = ch.File
-		return ch.takeNamedFile()
+		return p.takeNamedBackup(ctx)
 	}
 
 	plan, err := ch.Plan(ctx, SeriesOf("gate", p.gate.Provider))
@@ -139,6 +140,59 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 	ch.Backup = b.Path()
 	p.Outline = plan.Outline(ch.Env, b, time.Time{})
 	return ch.addJournals(plan, b, &p.sources)
+}
+
+// takeNamedBackup uses the backup that the operator has named, and adds the journals that are stored beside it.
+func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
+	ch := p.choice
+	p.Backup = ch.File
+	if ch.File == "-" || p.gate.Migrating || !ch.Until.IsZero() {
+		return ch.takeNamedFile()
+	}
+	ch.Backup = ch.File
+
+	catalog, err := ch.ListCandidates(ctx, Parent(ch.File))
+	if err != nil {
+		ch.Say("WARNING: cannot look for copies of the journal beside the backup: %v", err)
+		return nil
+	}
+
+	if dated := parseBackups([]File{{Name: path.Base(ch.File)}}); len(dated) > 0 && dated[0].Timeline != "" {
+		b := dated[0]
+		if ch.Timeline != "" && ch.Timeline != b.Timeline {
+			return Usagef("--timeline is %.30q, but the backup is of the timeline %s", ch.Timeline, b.Timeline)
+		}
+		return p.addJournalsBeside(catalog, b)
+	}
+
+	// The name does not say which timeline continues this backup.
+	timelines := slices.DeleteFunc(catalog.Of(SeriesOf("gate", p.gate.Provider)).withJournalTimelines(), func(t Timeline) bool {
+		pieces := filterPieces(catalog.pieces, func(p piece) bool { return p.Timeline == t.ID })
+		if ch.Timeline != "" {
+			return t.ID != ch.Timeline
+		}
+		return len(p.sources.lacking(pieces)) == 0
+	})
+	switch {
+	case len(timelines) > 1:
+		return Ambiguous("the journals of several timelines are stored beside the backup", timelines)
+	case len(timelines) == 1:
+		p.sources.add(filterPieces(catalog.pieces, func(p piece) bool { return p.Timeline == timelines[0].ID }))
+	case ch.Timeline != "":
+		return Usagef("--timeline is %.30q, which no file beside the backup has: dcann backup list shows them", ch.Timeline)
+	}
+	return nil
+}
+
+// addJournalsBeside adds the journals that a restore from the whole catalog would replay after b.
+func (p *GatePlan) addJournalsBeside(c Catalog, b Backup) error {
+	own := Timeline{ID: b.Timeline, Owner: ownerOf(b.Series), Last: b.Time}
+	for _, t := range c.Of(own.Owner).Timelines() {
+		if t.ID == own.ID {
+			own = t
+		}
+	}
+	return p.choice.addJournals(Plan{Catalog: c, Timeline: own}, b, &p.sources)
 }
 
 // bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dcann/dcann/registry"
 )
 
 // This file stores the next piece of a gate's journal.
@@ -20,8 +22,9 @@ const wholeEvery = 26 * time.Hour
 
 // JournalSource is a gate's journal.
 type JournalSource struct {
-	File   *os.File
-	Origin JournalOrigin
+	File    *os.File
+	Origin  JournalOrigin
+	Country registry.Country // of the provider
 
 	// Stopped means that the gate is not responding. A piece is then stored only if the journal has grown. Otherwise a
 	// forgotten timer would extend a dead timeline, which would overlap with its successor.
@@ -50,6 +53,9 @@ func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, e
 		return "", err
 	}
 	defer j.store.close()
+	if err := j.checkEncryption(ctx, from.Country, from.Origin.Owner); err != nil {
+		return "", err
+	}
 
 	stored, err := j.recentPieces(ctx, from.Origin)
 	if err != nil {

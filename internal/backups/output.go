@@ -1,12 +1,15 @@
 package backups
 
 import (
+	"bytes"
 	"context"
 	"io"
+	"sync/atomic"
 
 	"filippo.io/age"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/registry"
 )
 
 // Source is a running server.
@@ -38,6 +41,13 @@ type Stream struct {
 	Copy func(w io.Writer) (Result, error)
 }
 
+// PeekHeader reads the header of a stream, and returns it with a reader of the whole stream.
+func PeekHeader[H any](in io.Reader, read func(io.Reader) (H, error)) (H, io.Reader, error) {
+	var start bytes.Buffer
+	h, err := read(io.TeeReader(in, &start))
+	return h, io.MultiReader(&start, in), err
+}
+
 // Result describes a whole backup.
 type Result struct {
 	Summary   string              // one line for the operator
@@ -45,6 +55,7 @@ type Result struct {
 	Timeline  lastbackup.Timeline // the store's timeline; retention also applies per timeline
 	Index     uint64              // optional: a registry's last Raft entry; it is part of the name
 	Condition Condition
+	Country   registry.Country // of the server; needed only in Stream.Expected
 }
 
 // Output says where backups go, and how often.
@@ -59,6 +70,11 @@ type Output struct {
 
 	// Recipients, unless nil, returns the keys to encrypt to. Each job calls it, so a key can change while a schedule runs.
 	Recipients func() ([]age.Recipient, error)
+
+	// PlainChosen says that the operator wants unencrypted backups if there are no recipients.
+	PlainChosen bool
+
+	wrotePlain atomic.Bool // see checkEncryption
 }
 
 // Saved names the files that Save has written and removed in Output.Dir.

@@ -33,8 +33,14 @@ type Schedule struct {
 // has an interval. It then survives a failed run, because a container's exit could take the server in the same pod out of
 // service.
 func (o *Output) Run(ctx context.Context, backUp, incremental func() error) error {
+	once := func() error {
+		if err := backUp(); err != nil || !o.wrotePlain.Swap(false) {
+			return err
+		}
+		return errWrittenPlain
+	}
 	if o.Every == 0 {
-		return backUp()
+		return once()
 	}
 
 	// Schedule from the last backup, so that frequent restarts do not expire all older backups.
@@ -47,7 +53,7 @@ func (o *Output) Run(ctx context.Context, backUp, incremental func() error) erro
 	}
 	o.repeat(ctx, first, o.Every, func() error {
 		o.stored = false
-		err := backUp()
+		err := once()
 		if err != nil && o.stored { // for example, a damaged file; retries would fill the disk
 			o.Say("WARNING: %v", err)
 			return nil

@@ -10,6 +10,7 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -108,21 +109,12 @@ func (k *keyring) read(ctx context.Context, period int64) (found key, _ error) {
 	return found, err
 }
 
-// VerifyKeys checks that all stored token-signing keys are usable.
-func VerifyKeys(ctx context.Context, rows storage.Rows) error {
-	return rows.View(ctx, func(r storage.Reader) error {
-		var invalid error
-		err := r.Scan(rowKeys, "", func(row string, value []byte) bool {
-			_, invalid = parseKey(row, value)
-			return invalid == nil
-		})
-		return errors.Join(err, invalid)
-	})
-}
+// IsKeyRow reports whether the row with this name has login keys. A provider creates its keys if there are no such rows.
+func IsKeyRow(name string) bool { return strings.HasPrefix(name, rowKeys) }
 
 func parseKey(row string, value []byte) (key, error) {
 	var stored storedKey
-	damaged := fmt.Errorf("the row %s is damaged: restore the connector's store from a backup", row)
+	damaged := fmt.Errorf("the row %s is damaged: run dcann connector rotate-keys", row)
 	if json.Unmarshal(value, &stored) != nil {
 		return key{}, damaged
 	}

@@ -165,14 +165,22 @@ func (r *restore) flush(ctx context.Context) error {
 	})
 }
 
+// ReadHeader reads the start of a backup.
+func ReadHeader(backup *frames.Reader) (h Header, _ error) {
+	if !backup.Begins(backupMagic) {
+		return h, errors.New("this is not the backup of a gate")
+	}
+	if err := backup.Next(); err != nil || backup.Kind != frameHeader || cbor.Unmarshal(backup.Value, &h) != nil {
+		return h, frames.ErrDamaged
+	}
+	return h, nil
+}
+
 // begin validates the backup's header and the target store, and deletes the rows that a failed restore has left.
 func (r *restore) begin(ctx context.Context) error {
-	if !r.backup.Begins(backupMagic) {
-		return errors.New("this is not the backup of a gate")
-	}
-	var h Header
-	if err := r.backup.Next(); err != nil || r.backup.Kind != frameHeader || cbor.Unmarshal(r.backup.Value, &h) != nil {
-		return frames.ErrDamaged
+	h, err := ReadHeader(r.backup)
+	if err != nil {
+		return err
 	}
 	if err := rows.CheckFormat("the backup", h.Format, rows.FormatNewest); err != nil {
 		return err

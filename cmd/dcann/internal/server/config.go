@@ -31,6 +31,9 @@ func (s *Settings) problems() []error {
 	}
 	all := []error{key, s.Role.Load(s), s.common.CheckLog(), registries, s.Backups.Check(),
 		process.CheckCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
+	if s.kind.Backups {
+		all = append(all, s.Backups.Forecast(s.Organisation().Country()))
+	}
 
 	warnings := s.warnings()
 	if role, ok := s.Role.(Forecaster); ok {

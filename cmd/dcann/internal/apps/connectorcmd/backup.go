@@ -59,8 +59,8 @@ func newBackupCommand(a *program.Session) *cobra.Command {
 		Short: "back up a running connector to a directory, a bucket or a file",
 		Long: `Writes a consistent snapshot of a running connector's customers, permissions and events.
 
-Keep the backup secret: it contains your customers' passport identifiers and the keys for ID tokens.
-It does not contain customer data, your signing key or your settings.`,
+Keep the backup secret: it contains your customers' passport identifiers. It does not contain
+customer data, your signing key, the login keys or your settings.`,
 		Example: `  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup
   dcann connector backup --config connector.yaml --keep 7`,
 		Args:        cli.Exactly(),
@@ -82,14 +82,23 @@ It does not contain customer data, your signing key or your settings.`,
 	return c
 }
 
+var errIncomplete = errors.New("the connector sent an incomplete backup: see its log")
+
 func openBackup(ctx context.Context, o *server.Operator) (backups.Stream, error) {
 	answer, err := o.Stream(ctx, pathBackup)
 	if err != nil {
 		return backups.Stream{}, err
 	}
 
-	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(answer.Header)}
-	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, answer.Body, expected.Timeline) }
+	header, whole, err := backups.PeekHeader(answer.Body, connector.ReadBackupHeader)
+	if err != nil {
+		_ = answer.Body.Close()
+		return backups.Stream{}, errIncomplete
+	}
+
+	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(answer.Header),
+		Country: header.Company.Country()}
+	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, whole, expected.Timeline) }
 	return backups.Stream{Closer: answer.Body, Expected: expected, Copy: copyTo}, nil
 }
 
@@ -101,7 +110,7 @@ func copyBackup(w io.Writer, backup io.Reader, timeline lastbackup.Timeline) (ba
 		return backups.Result{}, err
 	}
 	if invalid != nil {
-		return backups.Result{}, errors.New("the connector sent an incomplete backup: see its log")
+		return backups.Result{}, errIncomplete
 	}
 
 	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company),

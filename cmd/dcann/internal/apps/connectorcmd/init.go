@@ -37,9 +37,10 @@ import (
 
 // The files in the directory of dcann connector init.
 const (
-	settingsFile = "connector.yaml"
-	rotationFile = "rotation.pem"
-	signFile     = "sign.pem"
+	settingsFile  = "connector.yaml"
+	rotationFile  = "rotation.pem"
+	signFile      = "sign.pem"
+	backupKeyFile = "backup-key.txt"
 )
 
 type initOptions struct {
@@ -150,9 +151,9 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		id, err = input.ID(typed)
 		checked = id
 	} else { // only the country matters to the checks
-		var at wire.Registry
-		at, err = o.session.Network().Describe(ctx)
-		checked = registry.ID("did:dcann:" + string(at.Country) + ":bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy")
+		var country registry.Country
+		country, err = o.country(ctx, "")
+		checked = registry.ID("did:dcann:" + string(country) + ":bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy")
 	}
 	if err != nil {
 		return "", none, err
@@ -166,6 +167,15 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		return "", none, program.Usage(err)
 	}
 	return id, r.settings, nil
+}
+
+// country returns the country of a company. Without one, it returns that of the registry.
+func (o *initOptions) country(ctx context.Context, company registry.ID) (registry.Country, error) {
+	if company != "" {
+		return company.Country(), nil
+	}
+	at, err := o.session.Network().Describe(ctx)
+	return at.Country, err
 }
 
 // usesOf returns one use for each purpose, with the classes of all its scopes. A login may ask for them together.
@@ -314,6 +324,9 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		fmt.Fprintf(w, "4. Give your application the issuer %s, and its id and secrets from %s.\n", s.URL, file)
 		if _, err := os.Stat(o.path(rotationFile)); err == nil {
 			fmt.Fprintf(w, "5. Move %s to a safe place. It owns the company's record, and no server needs it.\n", o.path(rotationFile))
+		}
+		if _, err := os.Stat(o.path(backupKeyFile)); err == nil {
+			fmt.Fprintf(w, "\nKeep %s off the server, in two safe places. No backup can be restored without it.\n", o.path(backupKeyFile))
 		}
 	})
 }

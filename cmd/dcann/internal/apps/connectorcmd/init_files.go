@@ -14,6 +14,7 @@ import (
 	"strings"
 	"text/template"
 
+	"filippo.io/age"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
@@ -21,8 +22,10 @@ import (
 	"github.com/dcann/dcann/apps/connector/webhooks"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -42,6 +45,8 @@ type firstSettings struct {
 	Company, SignKey, URL, Webhook, Purpose, Life, Retention string
 	Scopes, RedirectURIs                                     []string
 	wallets                                                  []string
+
+	BackupRecipient string // an age public key; empty in a test country
 
 	HTTP    string
 	Epoch   uint64
@@ -109,6 +114,9 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 		if err := errors.Join(makeKey(o.rotation), makeKey(o.path(signFile))); err != nil {
 			return nil, err
 		}
+	}
+	if s.BackupRecipient, err = o.makeBackupKey(ctx); err != nil {
+		return nil, err
 	}
 
 	var text bytes.Buffer
@@ -219,6 +227,35 @@ func makeKey(path string) error {
 		return err
 	}
 	return wallet.CreateKey(path, key)
+}
+
+// makeBackupKey returns the recipient of the connector's backups, if its country needs one. It keeps the key of an earlier try.
+func (o *initOptions) makeBackupKey(ctx context.Context) (recipient string, _ error) {
+	country, err := o.country(ctx, registry.ID(o.first.Company))
+	if err != nil || !backups.NeedsEncryption(country) {
+		return "", err
+	}
+
+	path := o.path(backupKeyFile)
+	text, recipient, err := backups.NewKey()
+	if err == nil {
+		err = durable.Create(path, text, 0o600)
+	}
+	if !errors.Is(err, fs.ErrExist) {
+		return recipient, err
+	}
+
+	text, err = os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	identities, err := age.ParseIdentities(bytes.NewReader(text))
+	if err == nil {
+		if key, ok := identities[0].(*age.X25519Identity); ok {
+			return key.Recipient().String(), nil
+		}
+	}
+	return "", program.Usagef("%s is not a plain key of age-keygen: move it away", path)
 }
 
 // inline returns a value as one line of YAML.

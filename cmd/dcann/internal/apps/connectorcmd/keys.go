@@ -25,8 +25,8 @@ func newRotateKeysCommand(a *program.Session) *cobra.Command {
 		Use:   "rotate-keys",
 		Short: "replace the login keys at once, after a leak",
 		Long: `Replaces the keys that sign ID tokens and encrypt login state, on all connectors that share --store.
-Run it if a backup or a copy of the connector's database has leaked. Customers and their permissions
-are kept. Logins in progress must start again, and existing access tokens stop working.
+Run it if a copy of the connector's database has leaked, or a backup from before 0.21.0. Customers and
+their permissions are kept. Logins in progress must start again, and access tokens stop working.
 
 Restart your applications afterwards, because they may have cached the old public keys.`,
 		Example:     "  dcann connector rotate-keys --config connector.yaml",
@@ -37,6 +37,6 @@ Restart your applications afterwards, because they may have cached the old publi
 		if err := o.Call(ctx, pathRotateKeys, &done); err != nil {
 			return err
 		}
-		return a.Did(done, "replaced the login keys: restart your applications, and make a new backup")
+		return a.Did(done, "replaced the login keys: restart your applications")
 	})
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/dcann/dcann/apps/connector"
 	"github.com/dcann/dcann/apps/connector/customers"
-	"github.com/dcann/dcann/apps/connector/login"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
@@ -35,7 +34,7 @@ connector may use the target during the restore. If the command fails, rerun it.
 The restored connector catches up on vault events since the backup, so it misses no revocation, and
 resends those events with new IDs. Customers who signed up after the backup reappear at their next
 login. Customers that you have deleted since the backup (DELETE /v1/customers/{did}) also reappear:
-delete them again.`,
+delete them again. The login keys are new, so logins in progress must start again.`,
 		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
@@ -87,7 +86,7 @@ func runRestore(ctx context.Context, a *program.Session, s *server.Settings, o *
 	}
 
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
-	a.Say(`it also brought back the login keys of that time: if you have run "dcann connector rotate-keys" since, run it again`)
+	a.Say("the connector will make new login keys: restart your applications once it runs")
 	return a.Did(done, "restored the %s", describeBackup(done))
 }
 
@@ -177,9 +176,6 @@ func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none bac
 		return none, program.ConfigError(backup.Cause(err))
 	}
 	counts, err := customers.Verify(ctx, rows)
-	if err == nil {
-		err = login.VerifyKeys(ctx, rows)
-	}
 	if err != nil {
 		return none, fmt.Errorf("the backup is whole, but the check of its content failed: %w", err)
 	}

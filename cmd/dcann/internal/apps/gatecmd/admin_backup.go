@@ -64,7 +64,8 @@ func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 // journalStatus is the answer at pathJournal.
 type journalStatus struct {
 	backups.JournalOrigin
-	Failure string `json:"failure,omitzero"` // why the journal may lack acknowledged entries
+	Provider registry.ID `json:"provider,omitzero"`
+	Failure  string      `json:"failure,omitzero"` // why the journal may lack acknowledged entries
 }
 
 func (b *backupServer) describeJournal(ctx context.Context, _ call) (any, error) {
@@ -73,7 +74,7 @@ func (b *backupServer) describeJournal(ctx context.Context, _ call) (any, error)
 		return nil, err
 	}
 
-	status := journalStatus{JournalOrigin: origin}
+	status := journalStatus{JournalOrigin: origin, Provider: b.provider}
 	if err := b.gate.FlushJournal(ctx); err != nil {
 		status.Failure = err.Error()
 	}

@@ -28,8 +28,9 @@ type backupOptions struct {
 	withoutFiles bool
 	onlyJournal  bool
 
-	gate    *operator
-	journal string // its path
+	gate     *operator
+	journal  string      // its path
+	provider registry.ID // empty if the settings name none
 }
 
 func newBackupCommand(a *program.Session) *cobra.Command {
@@ -67,7 +68,8 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 		}
 		o.gate = &operator{a, socket}
 		o.journal = s.Role.(*role).revocationsPath(s)
-		o.output.SeriesPrefix = backups.SeriesOf("gate", providerIn(s))
+		o.provider = providerIn(s)
+		o.output.SeriesPrefix = backups.SeriesOf("gate", o.provider)
 
 		ctx := c.Context()
 		switch {
@@ -78,7 +80,7 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 		case c.Flags().Changed("every"):
 			return program.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
 		}
-		return o.runJournal(ctx)
+		return o.output.Run(ctx, func() error { return o.runJournal(ctx) }, nil)
 	}
 
 	o.output.AddTo(c)
@@ -116,14 +118,19 @@ func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *ba
 	if err != nil {
 		return backups.Stream{}, err
 	}
+	provider, whole, err := backups.PeekHeader(body, gate.BackupProvider)
+	if err != nil {
+		return backups.Stream{}, cmp.Or(body.failure, err, body.Close())
+	}
 	header := body.answer.Header
-	expected := backups.Result{Series: header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(header)}
+	expected := backups.Result{Series: header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(header),
+		Country: provider.Country()}
 
 	copyTo := func(w io.Writer) (backups.Result, error) {
 		progress := o.Progress("backup")
 		defer progress.End()
 
-		got, err := verify(ctx, io.TeeReader(progress.Reader(body, 0), w))
+		got, err := verify(ctx, io.TeeReader(progress.Reader(whole, 0), w))
 		*result = backupResult(got, body.size)
 		result.Timeline = expected.Timeline
 		return *result, cmp.Or(body.failure, err)

@@ -49,7 +49,7 @@ the same --bucket.
 
 To recover later revocations, deletions and blocks, the restore replays every gate's journal to the
 end, even with --until. It reads this gate's journal (--revocations) and those given with --replay.
-For other gates, it uses the copies in the SOURCE directory or bucket.
+For other gates, it uses the copies in SOURCE, or beside it if SOURCE is one backup.
 
 A copy may miss recent revocations. So if a journal is missing or is only a copy, all grants are
 paused until their holders confirm them. To keep grants working instead, run --plan, and pass the
@@ -93,6 +93,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	data := o.settings.Service.Data
 	stores := &o.role.stores
 	o.plan, err = o.PlanGate(ctx, backups.GateOptions{Provider: providerIn(o.settings), Replay: o.replay, Accepted: o.accepted,
+		Migrating:   o.migrate,
 		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.Rehearsing && data == ""})
 	defer o.plan.Close()
 	if err != nil || o.PlanOnly {

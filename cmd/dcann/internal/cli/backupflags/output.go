@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"filippo.io/age"
@@ -49,8 +50,8 @@ loss starts a new timeline, so backups from before it are never deleted. Pruning
 after each backup.
 
 The backup is encrypted to all keys in backup-recipients and --recipient, so this machine needs no
-decryption key. Buckets require encryption. An unavailable bucket is retried for 5 minutes; --retry
-changes that limit.
+decryption key. Outside test countries, a key is required unless the recipient is "none". Buckets
+always require one. An unavailable bucket is retried for 5 minutes; --retry changes that limit.
 
 To schedule backups, use the packaged systemd timer: see backups.md in the manual. In containers,
 use --every, which keeps running and retries failed backups. After a restart, the interval counts
@@ -70,7 +71,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
 	f.Var(process.Size[uint64]{Bytes: &o.MinFree}, "min-free", "fail rather than leave less than this much free space in the directory")
 	f.DurationVar(&o.Every, "every", 0, "keep running, and back up at this `interval`, such as 24h")
-	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…); can be repeated")
+	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…), or none; can be repeated")
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
 }
 
@@ -79,6 +80,7 @@ func (o *Output) Configure(s *program.Session, settings process.BackupSettings) 
 	o.Env = Env(s, settings)
 	o.Stdout = s.Stdout
 	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(settings) }
+	o.PlainChosen = slices.ContainsFunc(slices.Concat(settings.Recipients, o.recipients), process.IsNoRecipient)
 
 	c := s.Command
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {

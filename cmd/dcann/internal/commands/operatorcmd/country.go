@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"filippo.io/age"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -16,6 +15,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
@@ -93,7 +93,7 @@ zone. The command works offline.`,
 	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; can be repeated")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	f.BoolVar(&i.manualFounding, "manual-founding", false,
-		"make empty nodes wait for dcann cluster found, or for a restore (default: true for a real country)")
+		"make empty nodes wait for dcann cluster found, or for a restore (a real country's always do)")
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }
@@ -180,8 +180,8 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	if len(i.servers) < 3 {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
-	if !s.Command.Flags().Changed("manual-founding") {
-		i.manualFounding = !code.UserAssigned()
+	if s.Command.Flags().Changed("manual-founding") && !i.manualFounding && !code.UserAssigned() {
+		return "", errAutomaticFounding
 	}
 	return code, nil
 }
@@ -232,14 +232,9 @@ func (i *countryInit) addServers(d *clusterDir, backupRecipient string) (map[str
 }
 
 // addBackupKey adds an age identity to d, and returns its public key.
-func addBackupKey(d *clusterDir) (recipient string, _ error) {
-	identity, err := age.GenerateX25519Identity()
-	if err != nil {
-		return "", err
-	}
-
-	d.more[backupKey] = fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity)
-	return identity.Recipient().String(), nil
+func addBackupKey(d *clusterDir) (recipient string, err error) {
+	d.more[backupKey], recipient, err = backups.NewKey()
+	return recipient, err
 }
 
 // propose returns the first proposal of a zone with this country, its witness and its auditors.

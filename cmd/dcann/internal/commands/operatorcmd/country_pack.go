@@ -15,7 +15,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
@@ -71,7 +70,6 @@ func packCountry(s *program.Session, nodeKind process.Kind, dir string) error {
 		if c := process.Check(s, []process.Kind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
 			return program.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
-		warnOfAutomaticFounding(s, filepath.Join(dir, server.Name, nodeFile))
 
 		paths[i] = filepath.Join(dir, server.archive())
 		if archives[i], err = packServer(s, dir, server); err != nil {
@@ -145,9 +143,7 @@ func packServer(s *program.Session, dir string, server countryServer) ([]byte, e
 		add(filepath.Join(server.Name, name), settingsDir+name, "root", 0o644)
 	}
 
-	if _, err := os.Stat(filepath.Join(dir, server.path(backupFlags))); errors.Is(err, fs.ErrNotExist) {
-		warnOfPlainBackups(s, dir, server)
-	} else {
+	if _, err := os.Stat(filepath.Join(dir, server.path(backupFlags))); !errors.Is(err, fs.ErrNotExist) {
 		add(server.path(backupFlags), backupFlags, "root", 0o644)
 	}
 
@@ -160,29 +156,4 @@ func packServer(s *program.Session, dir string, server countryServer) ([]byte, e
 
 	err = cmp.Or(failure, err, w.Close())
 	return archive.Bytes(), err
-}
-
-// warnOfAutomaticFounding names the settings of a real country's node if they lack manual-founding.
-func warnOfAutomaticFounding(s *program.Session, path string) {
-	if c, err := nodeconfig.ReadConfig(path); err == nil && !c.ManualFounding && !c.Country.UserAssigned() {
-		s.Say("WARNING: %s lacks the line \"manual-founding: true\", so servers that are rebuilt after the loss of all data "+
-			"would bootstrap a second registry, and fork its log", path)
-	}
-}
-
-// warnOfPlainBackups names a server's settings that lack a recipient, as those of early releases do.
-func warnOfPlainBackups(s *program.Session, dir string, server countryServer) {
-	paths := []string{filepath.Join(dir, server.Name, nodeFile)}
-	if server.First {
-		paths = append(paths, filepath.Join(dir, server.path(settingsDir+"gate.yaml")))
-	}
-
-	for _, path := range paths {
-		settings, err := process.ReadBackupSettings(s, path)
-		if err != nil {
-			s.Say("WARNING: %v", err)
-		} else if len(settings.Recipients) == 0 {
-			s.Say("%s has no setting backup-recipients, so the backups of that server will not be encrypted", path)
-		}
-	}
 }

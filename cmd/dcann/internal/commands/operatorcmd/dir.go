@@ -89,7 +89,9 @@ func (d clusterDir) secrets() string {
 	return names
 }
 
-func (d clusterDir) waitsForFounding() bool { return d.extras.settings["manual-founding"] == "true" }
+func (d clusterDir) waitsForFounding() bool {
+	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
+}
 
 // write creates the whole directory, or nothing.
 func (d clusterDir) write(plan []plannedNode, now time.Time) error {

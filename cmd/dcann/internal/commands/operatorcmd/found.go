@@ -18,9 +18,9 @@ func newClusterFoundCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "found --config FILE",
-		Short: "bootstrap a new registry on nodes that have manual-founding set",
-		Long: `Bootstraps a new registry. Nodes with the setting manual-founding, which the supplied container
-files use, wait for this command. Start all founding nodes, then run the command on one of them. It
+		Short: "bootstrap a new registry on nodes that wait for it",
+		Long: `Bootstraps a new registry. A real country's nodes wait for this command, as do those with the
+setting manual-founding. Start all founding nodes, then run the command on one of them. It
 returns when that node is ready.
 
 Run it only once per registry, and never from a deployment script. If a registry has lost all its

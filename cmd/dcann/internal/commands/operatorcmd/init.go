@@ -29,7 +29,7 @@ const clusterInitLong = `Generates the configuration, certificates and keys for 
 
 Keep the last three off the nodes, where only the operator can read them.
 
-A real country needs --log-host. Its nodes wait for dcann cluster found (manual-founding), and
+A real country needs --log-host. Its nodes wait for dcann cluster found, and
 encrypt their backups. To use your own backup key, as you must with --policy, give --set
 backup-recipients=age1….
 
@@ -190,11 +190,13 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plan
 	return showPlan(a, d, plan, d.path(d.Founders[0].Name, nodeFile))
 }
 
+var errAutomaticFounding = program.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
+
 // addProductionDefaults adds the settings that a real country needs, unless --set has given them.
 func (i *clusterInit) addProductionDefaults(d *clusterDir) (err error) {
 	settings := d.extras.settings
-	if _, set := settings["manual-founding"]; !set {
-		settings["manual-founding"] = "true"
+	if settings["manual-founding"] == "false" {
+		return errAutomaticFounding
 	}
 
 	if _, set := settings["backup-recipients"]; set {

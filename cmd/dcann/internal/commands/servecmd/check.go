@@ -27,7 +27,7 @@ func Node() process.Kind {
 			if key != nil {
 				c.CheckpointKey = "" // or it is reported twice
 			}
-			return append(c.CheckFiles(), key, s.CheckLog(), s.Backups.Check(),
+			return append(c.CheckFiles(), key, s.CheckLog(), s.Backups.Check(), s.Backups.Forecast(c.RegistryCountry()),
 				process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}

@@ -18,7 +18,7 @@ func (s *Settings) addCluster(f *pflag.FlagSet) {
 	f.StringVar(&c.NodeListen, "node-listen", "", "listen address for peers (mutual TLS), host:port; without it, the node runs standalone")
 	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where other nodes reach this node (default its own entry in --node, else --node-listen)")
 	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; repeat for each, identically on all nodes; later, list the current voters")
-	f.BoolVar(&c.ManualFounding, "manual-founding", false, "on an empty node, wait for dcann cluster found instead of bootstrapping a registry")
+	f.BoolVar(&c.ManualFounding, "manual-founding", false, "in a test country too, make an empty node wait for dcann cluster found")
 	f.StringVar(&c.NodeCert, "node-cert", "", "PEM certificate for peer connections, with the node's name as its DNS name; reloaded when it changes")
 	f.StringVar(&c.NodeKey, "node-key", "", "PEM private key for --node-cert, mode 0600")
 	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the CA that issues all node certificates; reloaded when they change")

@@ -5,14 +5,17 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/s3"
+	"github.com/dcann/dcann/registry"
 )
 
 // BackupSettings say where the backups of a server go. Its backup commands write there, and the server does not.
@@ -25,7 +28,7 @@ type BackupSettings struct {
 // Add adds the settings to a server's flags.
 func (b *BackupSettings) Add(f *pflag.FlagSet) {
 	f.StringVar(&b.Dir, "backup-dir", "", "location for the backup and restore commands: a directory, or s3://BUCKET/PREFIX")
-	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to; required for a bucket")
+	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to, or none; required outside test countries")
 	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backup S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
 	f.StringVar(&b.server.Region, "backup-region", "", "region of the backup bucket (default AWS_REGION, or as reported by the server)")
 	f.StringVar(&b.server.CredentialsFile, "backup-credentials", "",
@@ -97,17 +100,19 @@ func (b BackupSettings) ServerOptions() s3.Options {
 	return o
 }
 
-// backupWarnings returns the doubts about a server's settings. They are no errors, because the timers may have further flags.
-func backupWarnings(flags *pflag.FlagSet) []string {
-	dir := flags.Lookup("backup-dir")
-	if dir == nil || !s3.IsURL(dir.Value.String()) {
+// Forecast returns a Warning if the backups of a server in this country will fail, or nil. That is no error, because the timers
+// may have further flags.
+func (b BackupSettings) Forecast(country registry.Country) error {
+	switch {
+	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):
 		return nil
+	case s3.IsURL(b.Dir):
+		return Warning("backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
+			"Each backup without --recipient fails: add an age public key to backup-recipients")
+	case len(b.Recipients) == 0 && backups.NeedsEncryption(country):
+		return Warning("backup-recipients is not set, so each backup without --recipient fails: " + backups.EncryptionAdvice)
 	}
-	if recipients, _ := flags.GetStringSlice("backup-recipients"); len(recipients) > 0 {
-		return nil
-	}
-	return []string{"backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
-		"Each backup without --recipient fails: add an age public key to backup-recipients"}
+	return nil
 }
 
 // Check returns what is wrong with the settings and the files that they name. It asks nobody.
@@ -145,8 +150,11 @@ func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
 }
 
 // ParseRecipients reads public keys of age, one in a line. A text without a key is an error, so that a mistake never gives a
-// plain backup.
+// plain backup. Only backups.NoRecipient gives no key.
 func ParseRecipients(text string) ([]age.Recipient, error) {
+	if IsNoRecipient(text) {
+		return nil, nil
+	}
 	if IsAgeSecret(text) {
 		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
 	}
@@ -157,6 +165,9 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	}
 	return recipients, nil
 }
+
+// IsNoRecipient reports whether a recipient is the word that chooses unencrypted backups.
+func IsNoRecipient(text string) bool { return strings.EqualFold(input.Trim(text), backups.NoRecipient) }
 
 // IsAgeSecret reports whether a text has a secret key of age, which no message may repeat.
 func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }

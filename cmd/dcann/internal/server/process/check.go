@@ -80,7 +80,6 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 	}
 	if len(result.Problems) == 0 {
 		result.Settings = inForce(settings, env, values)
-		result.Warnings = append(result.Warnings, backupWarnings(settings)...)
 	}
 	return result
 }

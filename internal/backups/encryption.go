@@ -1,0 +1,102 @@
+package backups
+
+import (
+	"fmt"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// This file keeps the backups of a real country encrypted (DESIGN.md, "Encryption").
+
+// NoRecipient is the recipient with which an operator chooses unencrypted backups.
+const NoRecipient = "none"
+
+// EncryptionAdvice names both ways to get a backup without an error.
+const EncryptionAdvice = "make a key with age-keygen, and put its public key into the setting backup-recipients or into --recipient. " +
+	"To choose unencrypted backups, give " + NoRecipient + " there"
+
+var errWrittenPlain = errors.New("the file is stored, but it is not encrypted, and it has personal data: " + EncryptionAdvice)
+
+// NeedsEncryption reports whether the backups of a server in this country must be encrypted by default.
+func NeedsEncryption(country registry.Country) bool { return country != "" && !country.UserAssigned() }
+
+// NewKey returns the text of a new key file, as age-keygen writes it, and its recipient.
+func NewKey() (file []byte, recipient string, _ error) {
+	identity, err := age.GenerateX25519Identity()
+	if err != nil {
+		return nil, "", err
+	}
+	return fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity), identity.Recipient().String(), nil
+}
+
+// checkEncryption is called before a job writes or removes anything. It refuses an unencrypted file that the operator has
+// not chosen, unless the destination has such files of this server. Their timer must not stop, so Output.Run fails afterwards.
+func (j job) checkEncryption(ctx context.Context, country registry.Country, series string) error {
+	if j.encrypted() || j.PlainChosen || !NeedsEncryption(country) {
+		return nil
+	}
+
+	found, err := j.hasPlainFiles(ctx, series)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return Usagef("nothing was written, because backups have personal data, and must be encrypted: %s", EncryptionAdvice)
+	}
+	j.wrotePlain.Store(true)
+	return nil
+}
+
+// hasPlainFiles reports whether the destination has an unencrypted file of the series' owner.
+func (j job) hasPlainFiles(ctx context.Context, series string) (bool, error) {
+	if j.To == "-" {
+		return false, nil
+	}
+	files, err := j.store.list(ctx, "", "")
+	if j.To != "" {
+		return slices.ContainsFunc(files, j.isPlainForerunner), nil // a single file needs no directory that can be listed
+	}
+
+	plain := slices.DeleteFunc(files, File.IsEncrypted)
+	c := Catalog{Backups: parseBackups(plain), Changes: parseChanges(plain), pieces: parsePieces(plain)}.Of(ownerOf(series))
+	return len(c.Backups)+len(c.Changes)+len(c.pieces) > 0, err
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// isPlainForerunner reports whether f is unencrypted, and named like Output.To but for its date.
+func (j job) isPlainForerunner(f File) bool {
+	if f.special || digits.ReplaceAllString(f.Name, "0") != digits.ReplaceAllString(filepath.Base(j.To), "0") {
+		return false
+	}
+	file, err := os.Open(f.Path())
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+
+	start, _ := io.ReadAll(io.LimitReader(file, 64)) // empty after an error
+	return len(start) > 0 && !IsAge(start)
+}
+
+// openBackup requests a full backup that this job may store.
+func (j job) openBackup(ctx context.Context) (Stream, error) {
+	stream, err := j.source.Open()
+	if err != nil {
+		return Stream{}, err
+	}
+	if err := j.checkEncryption(ctx, stream.Expected.Country, stream.Expected.Series); err != nil {
+		_ = stream.Close() // nothing was copied
+		return Stream{}, err
+	}
+	return stream, nil
+}
