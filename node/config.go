@@ -229,6 +229,9 @@ type Parts struct {
 	// Config.ManualFounding. It may be nil. dcann serve looks for the backups of an earlier registry.
 	CheckFounding func(context.Context) error
 
+	// BackedUp is cluster.Config.BackedUp. It may be nil.
+	BackedUp func(ctx context.Context, timeline string) (map[string][]uint64, error)
+
 	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)
 }

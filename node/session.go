@@ -144,6 +144,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	c.LogSigner = n.logSigner
 	c.Witnesses = n.witnessesOf
 	c.Profile = n.profile
+	c.BackedUp = n.config.BackedUp
 	if n.mesh != nil {
 		c.NetFault = n.mesh.Fault
 	}
@@ -185,7 +186,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
 		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold, Contact: n.config.Contact,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
-		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
+		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, Unprovable: s.cluster.BehindBackups,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
 			return cmp.Or(n.witnesses, inZone) // a trust file replaces the operator's own file, if there is one

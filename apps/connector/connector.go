@@ -59,6 +59,9 @@ type Config struct {
 	Nodes  http.RoundTripper // see resolver.Options.Transport
 	Hooks  http.RoundTripper // see webhooks.Config.Transport
 
+	// CheckFirstStart is called if Rows are unused, and can refuse that. It may be nil.
+	CheckFirstStart func(context.Context) error
+
 	Clients *limit.Clients // default: no proxy is trusted
 	Log     *slog.Logger   // default: none
 }
@@ -81,6 +84,9 @@ type Connector struct {
 // Open checks the settings and the rows. It does not contact any registry or vault. The caller must call Close.
 func Open(ctx context.Context, config Config) (*Connector, error) {
 	unused, err := inspectStore(ctx, config.Rows)
+	if unused && config.CheckFirstStart != nil {
+		err = config.CheckFirstStart(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}

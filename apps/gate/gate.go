@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -74,6 +75,7 @@ type Gate struct {
 	health      storeHealth
 
 	consent consent // to the losses that this start has found
+	held    error   // see HoldGrants
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -212,7 +214,7 @@ func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { retu
 // The texts are for the operator: they can name internal addresses.
 func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings, err := g.guard.Check(ctx)
-	if err != nil {
+	if err := cmp.Or(err, g.held); err != nil {
 		return nil, err
 	}
 

@@ -7,6 +7,8 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // This file has a provider's consent to the losses that the startup checks find (startup_check.go).
@@ -80,4 +82,19 @@ func (c consent) use(ctx context.Context, s rows.Store) error {
 		}
 		return nil
 	})
+}
+
+// AcceptedJournalLoss returns the time of the last consent to a loss of the journal's entries.
+func (g *Gate) AcceptedJournalLoss(ctx context.Context) (time.Time, error) {
+	var used usedConsents
+	_, err := g.store.Read(ctx, rows.KeyConsents, &used)
+	return time.Unix(used[PartJournal], 0), err
+}
+
+// HoldGrants is for a gate that may have lost revocations. It fails Ready and each access under a grant, until the gate is
+// restarted. Holders are still served. It returns the cause with the flag that accepts the loss. Call it before the gate serves.
+func (g *Gate) HoldGrants(cause string) error {
+	g.access.Held = grant.Errorf(vault.Unavailable, "this vault may have lost revocations, and waits for its provider: try again later")
+	g.held = rollback.WrongStore(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})
+	return g.held
 }

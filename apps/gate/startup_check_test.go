@@ -250,9 +250,9 @@ func checkAcceptLoss(s storeScene) {
 	s.Passport().AddStrand(s.vault, "his", registry.Granted)
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
-	// Go back to the first stores. The time in between is reported as lost.
+	// Go back to the first stores, which lack the file b. The time in between is reported as lost.
 	s.Pass(time.Second) // that store has used the consent of this second
-	first.AcceptLoss = s.Now()
+	first.AcceptLoss, first.LostParts = s.Now(), []string{gate.PartStore, gate.PartFiles}
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
 	s.equal("lost spans", len(s.lostSpans()), 1)

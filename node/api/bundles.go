@@ -59,6 +59,9 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 		return err
 	}
 
+	if err := s.config.Unprovable(); err != nil {
+		return err
+	}
 	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err

@@ -250,6 +250,9 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, nee
 	if err != nil {
 		return err
 	}
+	if err := s.config.Unprovable(); err != nil {
+		return err
+	}
 	at, err := s.readBarrier(c.Request().Context(), fresh)
 	if err != nil {
 		return err

@@ -23,6 +23,7 @@ import (
 // true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is. A node
 // that has no data yet always refuses.
 func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, error) {
+	c.backupCheck.wait()
 	if c.data.StateDir == nil {
 		return nil, fsm.ErrNoDir
 	}

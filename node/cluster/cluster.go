@@ -69,6 +69,7 @@ type Cluster struct {
 	publisher     *publish.Publisher
 	sealer        *publish.Sealer
 
+	backupCheck     backupCheck
 	restoreRuledOut atomic.Bool // see RestorePending
 
 	closeOnce sync.Once
@@ -243,12 +244,16 @@ func (c *Cluster) Objections() []logsigner.Objection {
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
 // Overrule sets aside a witness's objection. The other voters learn of that before the transparency log is signed again.
-// The errors are those of logsigner.Objections.Overrule.
+// The errors are those of logsigner.Objections.Overrule. wire.OverruleBackups sets aside the cause of BehindBackups.
 func (c *Cluster) Overrule(witness string) error {
 	release, err := c.life.AcquireState()
 	if err != nil {
 		return err
 	}
 	defer release()
+
+	if witness == wire.OverruleBackups && c.BehindBackups() != nil {
+		return c.overruleBackups()
+	}
 	return c.objections.Overrule(witness)
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -140,6 +141,10 @@ type Config struct {
 	// FoundingRequested reports whether an operator is asking this node to found the registry. If it is not nil, the node
 	// founds one only while that is true here, or at another founding member.
 	FoundingRequested func() bool
+
+	// BackedUp returns the last Raft index of each backup file of a timeline, by the name of its node. A sole voter calls it at its
+	// start, and stops writing if its data end earlier. It may be nil.
+	BackedUp func(ctx context.Context, timeline string) (map[string][]uint64, error)
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is in progress may take longer.

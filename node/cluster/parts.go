@@ -251,6 +251,7 @@ func (c *Cluster) newWrites() *writes {
 		reports:    c.reports,
 		clocks:     c.clocks,
 		space:      c.health.Storage.Space,
+		backups:    &c.backupCheck,
 	}
 }
 

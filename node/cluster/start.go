@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/publish"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
@@ -154,6 +155,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 	}
 	filter.Transport = c.transport.Transport
 
+	logEnd, _ := c.data.LogEnd()
 	logStore := c.data.Log.Guard(storageHooks{c})
 	stableStore := c.data.Log.Stable(life.Closing())
 	instance, err := cfg.StartRaft(raftConfig(*cfg, logger), c.machine, logStore, stableStore, c.machine.Snapshots(), filter)
@@ -161,6 +163,10 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
 	c.raft.Set(instance)
+	if cfg.BackedUp != nil && logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), cfg.Name) {
+		c.backupCheck.running = make(chan struct{})
+		life.Go(func() { c.compareWithBackups(logEnd) })
+	}
 	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch answers the calls of other nodes
 
 	c.startLocalLoops(filter)

@@ -216,6 +216,9 @@ func (c *Cluster) checkServesReads() error {
 	if !c.participation.HasStarted() {
 		return c.startupCheckPendingError()
 	}
+	if err := c.backupCheck.err(); err != nil {
+		return err
+	}
 	if err := c.freshness.checkBounded(); err != nil {
 		return err
 	}

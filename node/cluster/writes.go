@@ -37,6 +37,7 @@ type writes struct {
 	reports    *report.Table
 	clocks     *health.Clocks
 	space      *health.FreeSpace
+	backups    *backupCheck
 
 	forwarded     atomic.Uint64 // Status.Forwarded
 	forwardErrors atomic.Uint64 // Status.ForwardErrors
@@ -220,7 +221,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Prior
 	if term == nil {
 		return w.leadership.Explain(peerrpc.ErrNoLeader)
 	}
-	return nil
+	return w.backups.err()
 }
 
 // CheckSpace returns an error while less than Config.MinFree is free on the disk.

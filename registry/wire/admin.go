@@ -24,8 +24,11 @@ const (
 
 // Overrule overrides a witness's objection to the log.
 type Overrule struct {
-	Witness string `json:"witness"` // name in the trust file
+	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
 }
+
+// OverruleBackups stands for the backup files that have later writes than a sole voter.
+const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
 type Join struct {

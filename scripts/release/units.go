@@ -79,6 +79,11 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		printed = description.ReplaceAllLiteralString(installed.Replace(printed), "Description=DCANN, "+s.what)
 		printed = execStart.ReplaceAllLiteralString(printed,
 			"EnvironmentFile=/etc/dcann/"+config+"\nExecStart=/usr/bin/dcann "+s.command+" --data "+data+" $OPTIONS")
+		if s.dir == "" { // a cosigner
+			printed = writable.ReplaceAllString(printed, "$0\n"+
+				"# The server notes here that it has run, so that it does not start as a new one on an empty disk.\n"+
+				"StateDirectory=dcann-"+s.name+"-started")
+		}
 		units = append(units, packaged("dcann-"+s.name, config, printed))
 	}
 	return units, nil

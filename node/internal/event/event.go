@@ -22,6 +22,7 @@ const (
 	NodeRemoved       Kind = "node removed"
 	NodeRemovedAway   Kind = "node removed while away"
 	OutdatedData      Kind = "outdated data"
+	BackupsUnlisted   Kind = "backups cannot be listed"
 	ForeignData       Kind = "data of another registry"
 )
 
@@ -89,6 +90,7 @@ var levels = map[Kind]slog.Level{
 	MemberLostData:    slog.LevelWarn,
 	NodeRemovedAway:   slog.LevelWarn,
 	OutdatedData:      slog.LevelWarn,
+	BackupsUnlisted:   slog.LevelWarn,
 	ForeignData:       slog.LevelWarn,
 	MemberUnreachable: slog.LevelWarn,
 	PeerPortProblem:   slog.LevelWarn,

@@ -25,3 +25,5 @@ applications:
     scopes: [profile, purchases]
     webhook: https://shop.example/webhook
     webhook-secret-file: app.webhook-secret
+# Outside test countries, backups need the public key of age-keygen (docs/backups.md).
+# backup-recipients: age1…

@@ -12,3 +12,5 @@ sign-key: gate-sign.pem
 # For all countries, set zone and zone-root in place of these two.
 trust: trust.txt
 registry: https://registry.example
+# Outside test countries, backups need the public key of age-keygen (docs/backups.md).
+# backup-recipients: age1…

@@ -212,7 +212,7 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	// The read-only gate of a migration may still run.
-	err := ownership.WatchMark(ctx, r.blobs, h.Provider, func(m ownership.Mark) bool { return r.migrating && m.ReadOnly })
+	err = ownership.WatchMark(ctx, r.blobs, h.Provider, func(m ownership.Mark) bool { return r.migrating && m.ReadOnly })
 	if errors.Is(err, ownership.ErrBucketInUse) {
 		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
 	} else if err != nil {

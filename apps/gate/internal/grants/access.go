@@ -32,6 +32,7 @@ type Checker struct {
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
 	ReadOnly rows.ReadOnly
+	Held     error // if it is set, every access fails with it
 
 	reads singleflight.Group // by grant: the read whose receipt is being signed
 }
@@ -47,6 +48,10 @@ type Access struct {
 // action checks only that the grant is valid. key is the key with which the client got its token.
 func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*Access, error) {
+	if ac.Held != nil {
+		return nil, ac.Held
+	}
+
 	a := new(Access)
 	f := &a.Facts
 	content := &a.Row.Content

@@ -139,12 +139,15 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 		"audit --data a --key auditor.pem --name auditor.example --http 127.0.0.1:0",
 		"gate --data g --revocations journal --admin off --http 127.0.0.1:0 --sign-key org.pem --provider " + french,
 		"serve --config fr/n1/node.yaml --http 127.0.0.1:0 --tls-cert= --tls-key= --node-listen 127.0.0.1:7500 --min-free 1MiB " +
-			"--manual-founding=false",
+			"--admin unix:fr.sock",
 	} {
 		for len(asked) > 0 {
 			<-asked
 		}
 		program := proc.Start(t, dcann(command+flag))
+		if strings.HasPrefix(command, "serve") {
+			proc.Output(t, dcann("cluster found --admin unix:fr.sock --retry 1m"))
+		}
 		err := program.Await(t.Context(), testkit.Condition("a request", func() bool {
 			if len(asked) == 0 && strings.Contains(command, listen) {
 				fetchStatusAndBody(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")

@@ -35,7 +35,7 @@ func (s *Settings) problems() []error {
 		all = append(all, s.Backups.Forecast(s.Organisation().Country()))
 	}
 
-	warnings := s.warnings()
+	warnings := append(s.warnings(), s.forecastFirstStart()...)
 	if role, ok := s.Role.(Forecaster); ok {
 		warnings = append(warnings, role.Forecast(s)...)
 	}

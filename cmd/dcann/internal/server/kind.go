@@ -51,6 +51,11 @@ type Kind struct {
 	Watchdog    time.Duration // if set, the server reports to systemd, which restarts it after so long without Parts.Alive
 	Secrets     bool          // its unit reads variables from a file beside the configuration
 	Backups     bool          // it has the settings of backups
+
+	// Store is the pattern of the name of what the server must not lose in its data directory. It is empty if that has only caches.
+	Store string
+	// AcceptsLoss is set if the role looks for a lost store itself, with Settings.SignOfPast, and has the flag --accept-loss.
+	AcceptsLoss bool
 }
 
 // Role is the part of a server that is its own. Its methods are called in their order.
@@ -172,7 +177,8 @@ func (k Kind) Unit(a *program.Session, file string) (process.Unit, error) {
 	}
 
 	u := process.Unit{Description: cmp.Or(k.Title, "DCANN, "+k.Name), Watchdog: k.Watchdog, Grace: s.delay + s.Service.Grace,
-		Needs: process.Needs{Data: s.Service.Data, Reads: process.Reads(s.Flags), Addresses: []string{s.Service.HTTP, s.org.monitor}}}
+		Remembers: k.Store != "",
+		Needs:     process.Needs{Data: s.Service.Data, Reads: process.Reads(s.Flags), Addresses: []string{s.Service.HTTP, s.org.monitor}}}
 	if k.Secrets {
 		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"
 	}

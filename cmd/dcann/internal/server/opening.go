@@ -29,7 +29,7 @@ func (f *openServer) open(ctx context.Context) (*Parts, error) {
 			f.answerWhileOpening(opening)
 		}
 	})
-	return f.Role.Open(ctx, f.Env)
+	return f.openRole(ctx, f.Role)
 }
 
 func (f *openServer) answerWhileOpening(ctx context.Context) {

@@ -62,13 +62,17 @@ func (o *organisation) check(s *Settings) error {
 // Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.
 func (s *Settings) Organisation() registry.ID { return registry.ID(s.org.id) }
 
-// signer reads the key. Its id is empty unless the setting names one.
-func (o *organisation) signer(a *program.Session) (grant.Signer, error) {
-	id, file, named := strings.Cut(o.signKey, "=")
-	if !named {
-		id = ""
-		file = o.signKey
+// key splits the setting sign-key. The id is empty unless it names one.
+func (o *organisation) key() (id, file string) {
+	if id, file, named := strings.Cut(o.signKey, "="); named {
+		return id, file
 	}
+	return "", o.signKey
+}
+
+// signer reads the key.
+func (o *organisation) signer(a *program.Session) (grant.Signer, error) {
+	id, file := o.key()
 	key, err := a.Keyring().ReadKey(file)
 	if err != nil {
 		return grant.Signer{}, program.Usagef("--sign-key: %w", err)

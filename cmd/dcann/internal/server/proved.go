@@ -162,7 +162,7 @@ func (p *proved) run(ctx context.Context, env *Env) error {
 		}
 	}
 
-	parts, err := p.Role.Open(ctx, env)
+	parts, err := env.openRole(ctx, p.Role)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil // stopped before it was open

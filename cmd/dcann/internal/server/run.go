@@ -60,6 +60,11 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 		return err
 	}
 	defer f.manager.Close()
+	if !s.kind.AcceptsLoss && s.lacksStore() {
+		if err := s.CheckFirstStart(parent); err != nil {
+			return err
+		}
+	}
 
 	if f.Listener, err = service.Open(s.Service, log); err != nil {
 		return err

@@ -27,6 +27,7 @@ type Settings struct {
 	kind      Kind
 	common    process.Flags
 	org       organisation // zero without Kind.Organisation
+	signsAs   identity
 	readyFile string
 	delay     time.Duration // of --shutdown-delay
 }

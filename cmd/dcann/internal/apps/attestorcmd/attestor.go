@@ -32,7 +32,7 @@ import (
 
 // Kind is the server.
 var Kind = server.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
-	New: func() server.Role { return server.Proved(new(role)) }}
+	Store: accountsFile, New: func() server.Role { return server.Proved(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"

@@ -32,7 +32,7 @@ import (
 
 // Kind is the server.
 var Kind = server.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
-	New: func() server.Role { return server.Proved(new(role)) }}
+	Store: rowsFile, New: func() server.Role { return server.Proved(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"

@@ -15,7 +15,7 @@ import (
 
 // Kind is the server.
 var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
-	Secrets: true, Backups: true, New: func() server.Role { return server.Proved(new(role)) }}
+	Secrets: true, Backups: true, Store: rowsFile, New: func() server.Role { return server.Proved(new(role)) }}
 
 // NewCommand returns dcann connector.
 func NewCommand(a *program.Session) *cobra.Command {

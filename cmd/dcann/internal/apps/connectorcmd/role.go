@@ -29,7 +29,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	process.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
-		Nodes: env.Registries.Options.Transport, Log: env.Log,
+		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
 		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}}
 	config.Vaults, err = env.Session.Network().GuardedTransport()
 	if r.private {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -37,14 +38,42 @@ func (r *role) newBackupServer(ctx context.Context, env *server.Env, g *gate.Gat
 
 	var err error
 	b.journal, err = backups.ReadJournalID(r.revocationsPath(env.Settings))
+	var origin backups.JournalOrigin
 	if err == nil {
-		_, err = b.recordOrigin(ctx)
+		origin, err = b.recordOrigin(ctx)
 	}
 	if err != nil {
 		b.origin.remove()
 		env.Log.Warn("the journal cannot be backed up", "error", err)
+	} else if err := r.compareWithBackups(ctx, env, g, origin); err != nil {
+		env.Log.Warn("the journal was not compared with its copies, so the gate would not notice a rollback of its disks", "error", err)
 	}
 	return b
+}
+
+// compareWithBackups holds the grants if backup-dir has entries that the journal lacks. The gate cannot notice by itself that its
+// store and its journal were rolled back together.
+func (r *role) compareWithBackups(ctx context.Context, env *server.Env, g *gate.Gate, origin backups.JournalOrigin) error {
+	if env.Backups.Dir == "" {
+		return nil
+	}
+	accepted, err := g.AcceptedJournalLoss(ctx)
+	if err != nil {
+		return err
+	}
+	journal, err := os.Open(r.revocationsPath(env.Settings))
+	if err != nil {
+		return err
+	}
+	defer journal.Close()
+
+	later, err := backups.LaterPiece(ctx, env.BackupEnv(), env.Backups.Dir, journal, origin, accepted)
+	if later != "" {
+		held := g.HoldGrants("the journal lacks entries that its copy in backup-dir has, so companies are refused. " +
+			`Unless that copy is a drill's or forged, make a backup, stop the gate, and run "dcann gate restore" into an empty store`)
+		env.Log.Error("the gate may have been rolled back", "copy", later, "error", held)
+	}
+	return err
 }
 
 // serveBackup sends a backup, and says which store it is of.

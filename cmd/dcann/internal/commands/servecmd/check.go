@@ -2,10 +2,12 @@ package servecmd
 
 import (
 	"github.com/spf13/pflag"
+	"os"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/node"
 )
 
 // Node describes the file of dcann serve, for dcann config check.
@@ -28,7 +30,20 @@ func Node() process.Kind {
 				c.CheckpointKey = "" // or it is reported twice
 			}
 			return append(c.CheckFiles(), key, s.CheckLog(), s.Backups.Check(), s.Backups.Forecast(c.RegistryCountry()),
-				process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
+				forecastFounding(c), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}
+}
+
+// forecastFounding returns a warning for an empty node that will wait for its operator, although no setting says so.
+func forecastFounding(c node.Config) error {
+	if entries, _ := os.ReadDir(c.Data); len(entries) > 0 || c.Replica || c.ManualFounding || !c.WaitsForFounding() {
+		return nil
+	}
+
+	warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
+	if c.Admin == node.AdminOff {
+		warning += ", which needs the setting admin"
+	}
+	return process.Warning(warning)
 }

@@ -28,7 +28,7 @@ import (
 
 // Auditor is the server of dcann audit.
 var Auditor = server.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420", Quiet: true, Needs: []string{"key", "url"},
-	Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(auditorRole) }}
+	Short: server.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() server.Role { return new(auditorRole) }}
 
 // NewAuditCommand returns dcann audit.
 func NewAuditCommand(s *program.Session) *cobra.Command {
@@ -106,7 +106,7 @@ func (r *auditorRole) Load(s *server.Settings) (err error) {
 	if err != nil || r.key == "" {
 		return err
 	}
-	return r.loadKey(s.Session)
+	return r.loadOwnKey(s)
 }
 
 func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {

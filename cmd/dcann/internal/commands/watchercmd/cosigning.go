@@ -1,6 +1,8 @@
 package watchercmd
 
 import (
+	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,6 +54,26 @@ func (p *cosigning) loadKey(a *program.Session) error {
 	return program.ConfigError(err)
 }
 
+// loadOwnKey is loadKey for the server.
+func (p *cosigning) loadOwnKey(s *server.Settings) error {
+	if err := p.loadKey(s.Session); err != nil {
+		return err
+	}
+	s.SignsAs(p.cosigner.Key(), p.key)
+	return nil
+}
+
+// logDirs matches the directories of witness.MakeDir.
+var logDirs = strings.Repeat("[0-9a-f]", 8) + "*"
+
+// tookUp records that the witness cosigns these logs, each of which has its directory by now.
+func (p *cosigning) tookUp(trust *proof.Trust) {
+	p.readiness.setLogs(trust)
+	if p.cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {
+		p.MarkStarted()
+	}
+}
+
 // loadZone returns program.ErrNoZone if the settings name no root zone.
 func (p *cosigning) loadZone(s *server.Settings) (err error) {
 	p.zone, err = server.LoadZone(s.Session, &p.zoneFlags)
@@ -68,7 +90,7 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 	if err != nil {
 		return nil, nil, err
 	}
-	p.readiness.setLogs(c.Trust)
+	p.tookUp(c.Trust)
 	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.readiness.collect))
 	return w, &server.Parts{Public: w.Handler(), Ready: p.readyWithTrust,
 		Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil

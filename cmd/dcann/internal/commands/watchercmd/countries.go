@@ -208,7 +208,7 @@ func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 		p.Log.Info("cosigning the logs that the root zone lists", "logs", len(trust.Logs()))
 	}
 	if err = w.SetTrust(trust); err == nil {
-		p.readiness.setLogs(trust)
+		p.tookUp(trust)
 	}
 	return err
 }

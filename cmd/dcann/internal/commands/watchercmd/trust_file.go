@@ -55,7 +55,7 @@ func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) erro
 
 		p.trust = trust
 		p.refused.Store(nil)
-		p.readiness.setLogs(trust)
+		p.tookUp(trust)
 		p.Log.Info("using the new trust file", "logs", len(trust.Logs()))
 	})
 }

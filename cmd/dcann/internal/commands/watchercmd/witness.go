@@ -20,7 +20,7 @@ import (
 
 // Witness is the server of dcann witness.
 var Witness = server.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
-	Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(witnessRole) }}
+	Short: server.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() server.Role { return new(witnessRole) }}
 
 type witnessRole struct{ cosigning }
 
@@ -33,7 +33,7 @@ func (r *witnessRole) Load(s *server.Settings) (err error) {
 	if err != nil {
 		return err
 	}
-	return r.loadKey(s.Session)
+	return r.loadOwnKey(s)
 }
 
 func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {

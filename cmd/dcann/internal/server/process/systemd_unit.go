@@ -19,11 +19,12 @@ type Unit struct {
 	Arguments         string // of the program, quoted for a unit
 
 	// Watchdog is set for a server that reports to systemd: how long it may go without a sign of life.
-	Watchdog time.Duration
-	Grace    time.Duration // how long it may go on serving at a stop: shutdown-delay and shutdown-grace
-	Waits    bool          // it reports its start only when other servers answer
-	Founds   bool          // it notes outside its data directory that its registry was founded
-	Secrets  string        // a file with variables, or ""
+	Watchdog  time.Duration
+	Grace     time.Duration // how long it may go on serving at a stop: shutdown-delay and shutdown-grace
+	Waits     bool          // it reports its start only when other servers answer
+	Founds    bool          // it notes outside its data directory that its registry was founded
+	Remembers bool          // it notes outside its data directory that it has run
+	Secrets   string        // a file with variables, or ""
 }
 
 // Write writes a unit that runs this program. Without a User, it has that of the package's unit, or else dcann.
@@ -102,6 +103,8 @@ ProtectSystem=strict
 ReadWritePaths={{.Writes}}
 {{if .Unit.Founds}}# The node notes here that its registry exists, so that it founds no second one on an empty disk.
 StateDirectory={{.User}}-founded
+{{else if .Unit.Remembers}}# The server notes here that it has run, so that it does not start as a new one on an empty disk.
+StateDirectory={{.Unit.Name}}-started
 {{end}}{{if .Runtime}}RuntimeDirectory={{.Runtime}}
 # Other services may use it too.
 RuntimeDirectoryPreserve=yes

@@ -1,0 +1,157 @@
+package cluster
+
+// This file keeps a sole voter from continuing a past that its backups contradict, as after a rollback of its disk. Other voters
+// learn that from their peers (membership.StartupCheck).
+
+import (
+	"context"
+	"encoding/json/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// backupCheckWait limits each of the check's two waits: for the node's first term as leader, and for the list of backups.
+const backupCheckWait = 5 * time.Second
+
+// laterBackupsFile has the laterBackups, beside the Raft log.
+const laterBackupsFile = "later-backups"
+
+var (
+	errComparing = peerrpc.Unavailable("this node is comparing its data with its backups: try again")
+
+	errBehindBackups = peerrpc.Unavailable("this node's backups have later writes than its data, so it writes and proves nothing. " +
+		"If its disk was rolled back, stop it, and run dcann cluster reset and dcann restore. " +
+		"To lose those writes instead, run dcann cluster recover --ignore-backups. " +
+		"If the files are a drill's or forged, run dcann cluster overrule " + wire.OverruleBackups)
+)
+
+// laterBackups are the last Raft indexes of the files that went past this node's data at a start. They are stored, because a
+// later start may not see these files, or may have reached their indexes with other entries.
+type laterBackups struct {
+	Timeline  string   `json:"timeline"`
+	Found     []uint64 `json:"found"`
+	Overruled []uint64 `json:"overruled"`
+}
+
+// backupCheck is the state of the check. The zero value has passed it.
+type backupCheck struct {
+	running chan struct{} // closed at the end; nil if this node makes no check
+	behind  atomic.Bool
+
+	mu    sync.Mutex
+	later laterBackups
+}
+
+// err returns why the node may neither write nor sign, or nil.
+func (b *backupCheck) err() error {
+	if b.running == nil {
+		return nil
+	}
+	select {
+	case <-b.running:
+	default:
+		return errComparing
+	}
+
+	if b.behind.Load() {
+		return errBehindBackups
+	}
+	return nil
+}
+
+// wait delays a backup until the check has ended, so that the check does not find a file with this run's entries.
+func (b *backupCheck) wait() {
+	if b.running != nil {
+		<-b.running
+	}
+}
+
+// compareWithBackups runs the check. logEnd is the index of the last entry that the node had at its start.
+func (c *Cluster) compareWithBackups(logEnd uint64) {
+	b := &c.backupCheck
+	defer close(b.running)
+
+	// After a crash, the state knows its timeline only once the log is applied.
+	for began := time.Now(); c.leadership.Leading() == nil && time.Since(began) < backupCheckWait; {
+		if !c.life.Sleep(tickInterval / 5) {
+			return
+		}
+	}
+	timeline, err := c.BackupHistory()
+	if err != nil {
+		return // a new timeline is about to begin
+	}
+
+	ctx, cancel := context.WithTimeout(c.life.Context(), backupCheckWait)
+	defer cancel()
+	byNode, err := c.cfg.BackedUp(ctx, timeline.ID)
+	if err != nil {
+		c.cfg.event(event.BackupsUnlisted, "this node cannot list its backups, so it would not notice a rollback of its disk", "error", err)
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	text, _ := os.ReadFile(filepath.Join(c.cfg.Dir, laterBackupsFile)) // there is usually none
+	if json.Unmarshal(text, &b.later) != nil || b.later.Timeline != timeline.ID {
+		b.later = laterBackups{Timeline: timeline.ID}
+	}
+
+	for node, indexes := range byNode {
+		end := logEnd
+		if node != c.cfg.Name { // a replica may have backed up entries of this run
+			end = max(end, c.raft.LastIndex())
+		}
+		for _, index := range indexes {
+			if index > end && !slices.Contains(b.later.Overruled, index) && !slices.Contains(b.later.Found, index) {
+				b.later.Found = append(b.later.Found, index)
+			}
+		}
+	}
+	if len(b.later.Found) == 0 {
+		return
+	}
+
+	b.behind.Store(true)
+	c.cfg.event(event.OutdatedData, errBehindBackups.Error(), "member", c.cfg.Name, "index", slices.Max(b.later.Found))
+	_ = c.saveLaterBackups(b.later) // without the file, the next start goes by the backups alone
+}
+
+func (c *Cluster) saveLaterBackups(later laterBackups) error {
+	text, err := json.Marshal(later)
+	if err != nil {
+		return err
+	}
+	return vfsutil.Replace(filepath.Join(c.cfg.Dir, laterBackupsFile), text, 0o600)
+}
+
+// BehindBackups returns an error while this node's backups contradict its data.
+func (c *Cluster) BehindBackups() error {
+	if c.backupCheck.behind.Load() {
+		return errBehindBackups
+	}
+	return nil
+}
+
+// overruleBackups lets the node continue. Later starts ignore the same files.
+func (c *Cluster) overruleBackups() error {
+	b := &c.backupCheck
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	later := laterBackups{Timeline: b.later.Timeline, Overruled: slices.Concat(b.later.Overruled, b.later.Found)}
+	if err := c.saveLaterBackups(later); err != nil {
+		return err
+	}
+	b.later = later
+	b.behind.Store(false)
+	return nil
+}
