@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/internal/backups/frames"
 )
 
 // newRows returns a temporary store with these rows.
@@ -132,5 +133,29 @@ func TestRestoredStoreGetsNewTimelineID(t *testing.T) {
 	}
 	if timelineOf(original) != first || timelineOf(restored) == first {
 		t.Errorf("the original has %s, and its copy %s, want %s for the original alone", timelineOf(original), timelineOf(restored), first)
+	}
+}
+
+// Backups from before 0.21.0 have the login keys, which may have been replaced since.
+func TestLoginKeysAreNeitherBackedUpNorRestored(t *testing.T) {
+	const keyRow = "login/key/000600"
+	var earlier, current bytes.Buffer
+	out := frames.NewWriter(&earlier, backupMagic)
+	out.Frame(frameHeader, "", []byte("{}"))
+	out.Frame(frameRow, keyFormat, []byte("{}"))
+	out.Frame(frameRow, keyRow, []byte("leaked"))
+
+	to := newRows(t, nil)
+	err := out.End()
+	if err == nil {
+		_, err = Restore(t.Context(), &earlier, to)
+	}
+	if _, restored := contentOf(t, to)[keyRow]; restored || err != nil {
+		t.Errorf("Restore: got %v and the rows %v, want no login key", err, contentOf(t, to))
+	}
+
+	err = WriteBackup(t.Context(), &current, newRows(t, map[string]string{keyFormat: "{}", keyRow: "secret"}), "")
+	if err != nil || strings.Contains(current.String(), "secret") {
+		t.Errorf("WriteBackup: got %v and %q, want no login key", err, &current)
 	}
 }

@@ -1,0 +1,358 @@
+package root
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// dataRules has, for one server, a test of each rule about stored data, or the reason why the rule does not apply.
+type dataRules struct {
+	BackupsAreEncrypted, NamedRestoreBringsChanges, RestoreRevivesNoSecret, RollbackIsNoticed, LossIsNoticed dataRule
+}
+
+type dataRule struct {
+	test   func(t *testing.T, server string)
+	exempt string
+}
+
+var (
+	encrypts      = dataRule{test: checkBackupsAreEncrypted}
+	noticesLoss   = dataRule{test: checkLossIsNoticed}
+	hasNoBackups  = dataRule{exempt: "it has no backups"}
+	onlyPublic    = dataRule{exempt: "it stores only what it can fetch again"}
+	withoutBackup = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss}
+	withoutData   = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
+)
+
+var rulesByServer = map[string]dataRules{
+	"node": {encrypts, dataRule{test: checkNamedNodeRestore}, dataRule{exempt: "its keys are files, which no backup has"},
+		dataRule{test: checkNodeRollback}, dataRule{test: checkRebuiltNodeWaits}},
+	"gate": {encrypts, dataRule{test: checkNamedGateRestore}, dataRule{test: checkGateSecretIsNew},
+		dataRule{test: checkGateRollback}, noticesLoss},
+	"connector": {encrypts, dataRule{exempt: "it has only full backups"}, dataRule{test: checkLoginKeysAreNew},
+		dataRule{exempt: "the names of its backups say nothing of their content"}, noticesLoss},
+	"attestor": withoutBackup, "coalition": withoutBackup, "witness": withoutBackup, "auditor": withoutBackup,
+	"resolver": withoutData, "wallet": withoutData, "keeper": withoutData,
+}
+
+func TestEachServerKeepsTheRulesOfStoredData(t *testing.T) {
+	t.Parallel()
+	for _, kind := range serverKinds() {
+		rules := rulesByServer[kind.Name]
+		flags, _ := kind.New(new(program.Session))
+		if flags.Lookup("backup-dir") != nil && rules.BackupsAreEncrypted.test == nil {
+			t.Errorf("the %s has backups: expected a test of their encryption", kind.Name)
+		}
+
+		for field, value := range reflect.ValueOf(rules).Fields() {
+			switch rule := value.Interface().(dataRule); {
+			case rule.test != nil:
+				t.Run(kind.Name+"/"+field.Name, func(t *testing.T) {
+					inVirtualTime(t, func(t *testing.T) { rule.test(t, kind.Name) })
+				})
+			case rule.exempt == "":
+				t.Errorf("rulesByServer has neither a test of %s for the %s, nor an exemption", field.Name, kind.Name)
+			}
+		}
+	}
+}
+
+func checkBackupsAreEncrypted(t *testing.T, name string) {
+	c := newRealCountry(t)
+	s := c.server(name)
+	s.start()
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "backup-recipients is not set")
+
+	words := map[string]string{"node": "backup", "gate": "gate backup", "connector": "connector backup"}[name]
+	backUp := func(flags string) commandResult {
+		time.Sleep(time.Second)
+		return c.resultOf("%s --config %s %s", words, s.config, flags)
+	}
+	jobs := []string{"--min-free 0"}
+	if incremental, ok := map[string]string{"node": "--changes", "gate": "--journal"}[name]; ok {
+		jobs = append(jobs, "--min-free 0 "+incremental)
+	}
+	files := func() []string { return rogue.Must(filepath.Glob(s.backups + "/*")) }
+
+	// Encrypted files do not excuse a plain one.
+	_, recipient, err := backups.NewKey()
+	c.check(err)
+	backUp("--min-free 0 --recipient "+recipient).expect(program.ExitOK, ".age")
+	encrypted := files()
+	for _, flags := range append([]string{"--to -", "--to " + s.backups + "/day-1.backup"}, jobs...) {
+		if r := backUp(flags).expect(program.ExitUsage, "nothing was written", "age-keygen", "none"); r.stdout != "" {
+			t.Errorf("%s: a refused backup has printed %d bytes", flags, len(r.stdout))
+		}
+	}
+	if !slices.Equal(files(), encrypted) {
+		t.Errorf("after the refusals, the directory has %q, want %q", files(), encrypted)
+	}
+
+	// A timer that has written plain files continues, and fails afterwards.
+	backUp("--min-free 0 --recipient none").expect(program.ExitOK)
+	backUp("--recipient none --to " + s.backups + "/day-1.backup").expect(program.ExitOK)
+	for _, flags := range append(jobs, "--to "+s.backups+"/day-2.backup") {
+		before := len(files())
+		backUp(flags).expect(program.ExitRefused, "is stored, but it is not encrypted", "age-keygen", "none")
+		if len(files()) <= before {
+			t.Errorf("%s: no file was written", flags)
+		}
+	}
+
+	s.addSetting("backup-recipients: none")
+	backUp("--min-free 0").expect(program.ExitOK)
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!backup-recipients is not set")
+}
+
+func checkLossIsNoticed(t *testing.T, name string) {
+	c := newRealCountry(t)
+	s := c.server(name)
+	s.start()
+	s.stop()
+	s.start() // with its data
+	s.stop()
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!will be refused")
+
+	c.check(os.RemoveAll(s.data))
+	c.check(os.RemoveAll(c.file("journal")))
+	c.check(os.Mkdir(c.file("journal"), 0o700))
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "will be refused", "has run before")
+
+	var refusal commandResult
+	for range 2 { // a service manager tries again
+		refusal = c.resultOf("%s --config %s", s.words, s.config)
+		if refusal.code == program.ExitOK || !strings.Contains(refusal.stderr, "has run before") {
+			t.Fatalf("a start without data: exit code %d, %s: expected a refusal", refusal.code, refusal.stderr)
+		}
+	}
+
+	if consent := acceptLoss.FindString(refusal.stderr); consent != "" {
+		s.start(strings.Fields(consent)...)
+		return
+	}
+	refusal.expect(program.ExitUsage, "delete that file")
+	c.check(os.Remove(regexp.MustCompile(`/\S+/started-\S+`).FindString(refusal.stderr)))
+	s.start()
+}
+
+var acceptLoss = regexp.MustCompile(`--accept-loss [\w:/+-]+`)
+
+func checkRebuiltNodeWaits(t *testing.T, _ string) {
+	c := newRealCountry(t)
+	c.node.stop()
+	c.check(os.RemoveAll(c.node.data))
+	c.check(os.Remove(rogue.Must(filepath.Glob(c.file("founded-*")))[0]))
+	c.node.addSetting("manual-founding: false")
+	c.resultOf("config check %s", c.node.config).expect(program.ExitOK, "will wait")
+
+	c.node.launch()
+	time.Sleep(time.Minute)
+	c.expectNotReady("dcann cluster found")
+}
+
+func checkNamedNodeRestore(t *testing.T, _ string) {
+	n := newBackedUpNode(t)
+	full := n.backup()
+	n.writeAndBackUpChanges()
+	time.Sleep(5 * time.Second)
+	last := n.writeAndBackUpChanges().File
+	if got, want := n.stateHash(n.restoreArgs(full)...), n.stateHash("backup", "show", last); got != want {
+		t.Errorf("the restored state has the hash %s, want %s as in the last change file", got, want)
+	}
+}
+
+func checkNodeRollback(t *testing.T, _ string) {
+	c := newRealCountry(t)
+	s := c.node
+	s.addSetting("backup-recipients: none")
+	id := c.runLine("passport create --rotation ./owner.pem")
+	c.runLine("--retry 1m prove %s", id)
+	s.stop()
+	rollBack := snapshot(t, s.data)
+
+	s.start()
+	c.runLine("passport create --rotation ./sign.pem")
+	full := c.runLine("backup --config %s --min-free 0", s.config)
+
+	// Its own files, a drill's timeline and an unreachable directory do not stop a healthy node.
+	drill := regexp.MustCompile(`\w{12}-\d+\.backup`).ReplaceAllString(full, "0123456789ab-99999.backup")
+	writeText(t, drill, "")
+	s.stop()
+	s.start()
+	s.stop()
+	s.start("--backup-dir", c.file("unmounted"))
+	s.stop()
+
+	rollBack()
+	for _, backupDir := range []string{s.backups, c.file("unmounted")} { // the second start remembers the first
+		s.launch("--backup-dir", backupDir)
+		time.Sleep(time.Minute)
+		c.expectNotReady("later writes")
+		c.resultOf("--retry 0s passport create --rotation ./log.pem").expect(program.ExitUnavailable, "later writes")
+		c.resultOf("--retry 0s prove %s", id).expect(program.ExitUnavailable, "later writes")
+		c.runLine("passport show %s", id)
+		s.stop()
+	}
+
+	// The operator says that the files are forged.
+	again := snapshot(t, s.data)
+	s.launch()
+	time.Sleep(time.Minute)
+	c.runLine("cluster overrule --yes --config %s backups", s.config)
+	c.runLine("--retry 1m prove %s", id)
+	s.stop()
+	s.start()
+	s.stop()
+
+	// Or accepts the loss, with a new log.
+	again()
+	c.runLine("cluster recover --yes --config %s --ignore-backups", s.config)
+	s.start()
+}
+
+// snapshot copies the directories of a stopped server, and returns a function that puts the copies back.
+func snapshot(t *testing.T, dirs ...string) (rollBack func()) {
+	copies := map[string]string{}
+	for _, dir := range dirs {
+		copies[dir] = t.TempDir()
+		rogue.Must(0, os.CopyFS(copies[dir], os.DirFS(dir)))
+	}
+	return func() {
+		for dir, saved := range copies {
+			rogue.Must(0, os.RemoveAll(dir))
+			rogue.Must(0, os.CopyFS(dir, os.DirFS(saved)))
+		}
+	}
+}
+
+// backedUpGate is a running gate with a grant. Its journal is in its data directory.
+type backedUpGate struct {
+	*gateFixture
+	alice *gateClient
+	grant grant.Name
+	dir   string // of its backups
+}
+
+func newBackedUpGate(t *testing.T) backedUpGate {
+	g := backedUpGate{gateFixture: newGateFixture(t, ""), dir: t.TempDir()}
+	writeText(t, g.config, strings.Replace(textOf(g.config), "revocations: revocations", "backup-dir: "+g.dir, 1))
+	g.start()
+	g.alice = g.onboardAlice("")
+	g.grant = g.alice.mustDepositGrant()
+	return g
+}
+
+func (g backedUpGate) backUp(flags string) string {
+	time.Sleep(time.Second)
+	return g.runLine("gate backup --config %s %s", g.config, flags)
+}
+
+func (g backedUpGate) revokeAndBackUp() {
+	rogue.Must(g.alice.Revoke(g.t.Context(), g.grant))
+	g.backUp("--journal --min-free 0")
+}
+
+func (g backedUpGate) loseData() {
+	g.stop(syscall.SIGTERM)
+	g.check(os.RemoveAll(g.file("data")))
+}
+
+func checkNamedGateRestore(t *testing.T, _ string) {
+	g := newBackedUpGate(t)
+	dated, own := g.backUp("--min-free 0"), g.dir+"/monday.backup"
+	g.backUp("--to " + own)
+	g.revokeAndBackUp()
+	g.loseData()
+	g.expectGate(program.ExitUsage, "backup-dir has backups with its customers")
+
+	for _, backup := range []string{own, dated} {
+		g.check(os.RemoveAll(g.file("data")))
+		g.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", backup)
+	}
+	g.start()
+	g.alice.expectShopRead(g.grant, grant.Revoked)
+}
+
+func checkGateSecretIsNew(t *testing.T, _ string) {
+	g := newBackedUpGate(t)
+	token := rogue.Must(g.alice.Token(t.Context())).AccessToken
+	g.backUp("--min-free 0")
+	g.loseData()
+	g.expectGate(program.ExitOK, "restored", "restore")
+	g.start()
+
+	if err := getWithToken(g.ready.Load().HTTP+"/v/"+g.path+"/a.txt", token); err == nil || !strings.HasPrefix(err.Error(), "401") {
+		t.Errorf("a token from before the restore gets %v, want 401", err)
+	}
+}
+
+func checkGateRollback(t *testing.T, _ string) {
+	g := newBackedUpGate(t)
+	g.backUp("--min-free 0")
+	g.stop(syscall.SIGTERM)
+	rollBack := snapshot(t, g.file("data"))
+	g.start("--backup-dir", g.file("unmounted"))
+	g.revokeAndBackUp()
+	g.stop(syscall.SIGTERM)
+	g.start() // it has all that its backups have
+	g.stop(syscall.SIGTERM)
+
+	rollBack()
+	address := freeAddress(t)
+	held := startCommand(t, nil, "gate", "--config", g.config, "--http", address)
+	g.ready.Load().HTTP = "http://" + address
+	time.Sleep(10 * time.Second)
+	g.resultOf("health http://%s/v/", address).expect(program.ExitRefused)
+	g.alice.expectShopRead(g.grant, vault.Unavailable)
+	rogue.Must(g.alice.readFile(g.alice.Session, "a.txt"))
+	held.Stop(os.Interrupt)
+
+	g.start(strings.Fields(acceptLoss.FindString(held.Log()))...)
+	g.stop(syscall.SIGTERM)
+	g.start()
+	g.alice.expectShopRead(g.grant, "")
+}
+
+func checkLoginKeysAreNew(t *testing.T, _ string) {
+	c := startConnector(t)
+	p := c.orgAdmin
+	customer, _, leaked := c.signInNewCustomer()
+	dir := t.TempDir()
+	p.runLine("connector backup --admin %s --dir %s --min-free 0", c.admin, dir)
+
+	p.writeFile("c/connector.yaml", strings.Replace(textOf(p.file("c/connector.yaml")), "data: data", "data: new\nbackup-dir: "+dir, 1))
+	p.resultOf("connector --config ./c/connector.yaml").expect(program.ExitUsage, "has backups with its customers", "connector restore")
+	p.runLine("connector restore --config ./c/connector.yaml")
+	c.restart()
+
+	if err := c.verifyIDToken(t.Context(), leaked); err == nil {
+		t.Error("the restored connector publishes a login key from before the backup")
+	}
+	c.check(c.verifyIDToken(t.Context(), c.signIn(customer, "openid")))
+}
+
+func TestConnectorInitMakesBackupKeyInRealCountry(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newRealCountry(t)
+		s := c.server("connector")
+		writeText(t, s.config, textOf(c.file("connector/connector.yaml"))+"backup-dir: "+s.backups+"\nadmin: unix:"+c.file("s")+"\n")
+		c.check(os.Rename(s.config, c.file("connector/connector.yaml")))
+		s.config = c.file("connector/connector.yaml")
+		s.start()
+		backup := c.runLine("connector backup --config %s --min-free 0", s.config)
+		c.runLine("backup show --identity ./connector/backup-key.txt %s", backup)
+	})
+}
