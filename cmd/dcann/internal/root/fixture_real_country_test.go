@@ -3,9 +3,11 @@ package root
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 )
@@ -22,6 +24,7 @@ type configuredServer struct {
 	country               *realCountry
 	words                 string // its command
 	config, data, backups string
+	needsOthers           bool              // it does not become ready here, for lack of an accreditation or an identity provider
 	running               backgroundCommand // nil while it is stopped
 }
 
@@ -48,6 +51,7 @@ func (c *realCountry) check(err error) {
 
 func (c *realCountry) configure(name, words string, settings ...string) *configuredServer {
 	s := &configuredServer{country: c, words: words, data: c.file(name + "-data"), backups: c.file(name + "-backups")}
+	s.needsOthers = name == "connector" || name == "attestor" || name == "coalition"
 	s.config = c.writeFile(name+".yaml", "data: "+s.data+"\n"+strings.Join(settings, "\n")+"\n")
 	c.check(os.Mkdir(s.backups, 0o700))
 	return s
@@ -113,7 +117,7 @@ func (s *configuredServer) launch(flags ...string) {
 	s.running = startCommand(s.country.t, nil, append([]string{s.words, "--config", s.config}, flags...)...)
 }
 
-// start starts the server unless it runs, and waits until it has opened its data. Of a node and a gate, it waits until they are ready.
+// start starts the server unless it runs, and waits until it is ready, or else has its database.
 func (s *configuredServer) start(flags ...string) {
 	t := s.country.t
 	t.Helper()
@@ -122,8 +126,14 @@ func (s *configuredServer) start(flags ...string) {
 	}
 
 	s.launch(flags...)
-	opened := regexp.MustCompile(`msg=ready|login provider|identity provider|not accredited|pending`)
-	testkit.Eventually(t, s.words+" has opened its data", func() bool { return opened.MatchString(s.running.Log()) })
+	testkit.Eventually(t, s.words+" has opened its data", func() bool {
+		if s.needsOthers {
+			databases, _ := filepath.Glob(s.data + "/*.db")
+			return len(databases) > 0
+		}
+		return strings.Contains(s.running.Log(), "msg=ready")
+	})
+	time.Sleep(time.Second)
 }
 
 func (s *configuredServer) stop() {

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -276,7 +277,7 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	g.backUp("--to " + own)
 	g.revokeAndBackUp()
 	g.loseData()
-	g.expectGate(program.ExitUsage, "backup-dir has backups with its customers")
+	g.expectGate(program.ExitRefused, "backup-dir has backups with its customers")
 
 	for _, backup := range []string{own, dated} {
 		g.check(os.RemoveAll(g.file("data")))
@@ -315,7 +316,9 @@ func checkGateRollback(t *testing.T, _ string) {
 	held := startCommand(t, nil, "gate", "--config", g.config, "--http", address)
 	g.ready.Load().HTTP = "http://" + address
 	time.Sleep(10 * time.Second)
-	g.resultOf("health http://%s/v/", address).expect(program.ExitRefused)
+	if status, _ := g.get(http.DefaultTransport, "http://"+address+"/v/dcann/readyz"); status != http.StatusServiceUnavailable {
+		t.Errorf("/readyz of the gate answers %d, want 503", status)
+	}
 	g.alice.expectShopRead(g.grant, vault.Unavailable)
 	rogue.Must(g.alice.readFile(g.alice.Session, "a.txt"))
 	held.Stop(os.Interrupt)
@@ -348,10 +351,9 @@ func TestConnectorInitMakesBackupKeyInRealCountry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		s := c.server("connector")
-		writeText(t, s.config, textOf(c.file("connector/connector.yaml"))+"backup-dir: "+s.backups+"\nadmin: unix:"+c.file("s")+"\n")
-		c.check(os.Rename(s.config, c.file("connector/connector.yaml")))
-		s.config = c.file("connector/connector.yaml")
-		s.start()
+		s.config, s.data = c.file("connector/connector.yaml"), c.file("connector/data")
+		s.addSetting("backup-dir: " + s.backups)
+		s.start("--http", freeAddress(t), "--api", freeAddress(t))
 		backup := c.runLine("connector backup --config %s --min-free 0", s.config)
 		c.runLine("backup show --identity ./connector/backup-key.txt %s", backup)
 	})

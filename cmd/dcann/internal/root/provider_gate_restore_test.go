@@ -137,7 +137,8 @@ func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
 		f.expectGate(program.ExitOK, "does not pick the plain copy", "restore", "--plan", f.file("offsite"))
 
 		f.copyFile("older", "revocations")
-		f.expectGate(program.ExitOK, "at the backup, so it counts as missing", "restore", "--data", f.file("restored"), backup)
+		f.expectGate(program.ExitOK, "at the backup, so it counts as missing", "restore", "--data", f.file("restored"),
+			f.file("offsite/"+damaged))
 	})
 }
 
