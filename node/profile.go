@@ -62,7 +62,7 @@ func (n *Node) sharedSettings() map[string]string {
 		"witnesses":           "",
 		"zone-root":           "",
 		"zone":                outbound.Redact(strings.Join(c.Zone, " ")),
-		"manual-founding":     fmt.Sprint(c.WaitsForFounding()),
+		"manual-founding":     fmt.Sprint(c.ManualFounding),
 		"election-timeout":    c.ElectionTimeout.String(),
 		"remove-dead-after":   c.RemoveDeadAfter.String(),
 		"scrub-every":         scrubEvery.String(),
