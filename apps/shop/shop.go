@@ -8,6 +8,7 @@ package shop
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -67,13 +68,13 @@ func (s *Shop) Handler() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"GET /{$}": s.home, "GET /ask-records": s.askRecords, "GET /ask": s.askStrand, "GET /back": s.back, "GET /read": s.read,
-		"POST /buy": s.buy, "GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
+		"POST /buy": s.buy, "GET /confirm": s.askNumber, "GET /confirmed": s.showNumber, "POST /sign-out": s.signOut,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			ctx, cancel := context.WithTimeout(r.Context(), s.timeout)
 			defer cancel()
 			if err := handle(w, r.WithContext(ctx)); err != nil {
-				s.Show(w, r, Page{Err: err})
+				s.fail(w, r, Page{Err: err})
 			}
 		})
 	}
@@ -81,6 +82,33 @@ func (s *Shop) Handler() http.Handler {
 	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // the button after a failed purchase
 	s.offer(mux)
 	return service.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
+}
+
+// fail shows a page's error. It ends the session if the customer has removed the device that began it.
+func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
+	if errors.Is(p.Err, grant.KeyGone) {
+		s.endSession(w, r)
+	}
+	s.Show(w, r, p)
+}
+
+// signOut ends this browser's session. The grant stays: the customer revokes it in the wallet.
+func (s *Shop) signOut(w http.ResponseWriter, r *http.Request) error {
+	s.endSession(w, r)
+	http.Redirect(w, r, "/", http.StatusSeeOther)
+	return nil
+}
+
+// endSession deletes a browser's visits, so that a copy of its cookies opens nothing either.
+func (s *Shop) endSession(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range []string{cookieName, numberCookie} {
+		if cookie, err := r.Cookie(name); err == nil {
+			delete(s.visits, cookie.Value)
+			http.SetCookie(w, &http.Cookie{Name: name, Path: "/", MaxAge: -1})
+		}
+	}
 }
 
 func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {
@@ -140,6 +168,7 @@ func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 		if err != nil {
 			return err
 		}
+		access.BindToSigner()
 		s.keep(id, visit{access: access})
 	}
 	return s.read(w, r)
@@ -177,7 +206,7 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 		return errNoVisit
 	}
 	if err := addPurchase(r.Context(), v.access, r.PostFormValue("product")); err != nil {
-		s.Show(w, r, Page{Err: err, Step: Buying})
+		s.fail(w, r, Page{Err: err, Step: Buying})
 		return nil
 	}
 	http.Redirect(w, r, "/", http.StatusSeeOther)

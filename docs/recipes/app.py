@@ -9,6 +9,7 @@ from flask.typing import ResponseReturnValue
 app = Flask(__name__)
 app.secret_key = urandom(32)
 cursor = ""
+sign_outs: dict[str, str] = {}  # each customer's last customer.signed-out event, which ends all earlier sessions
 passport = OAuth(app).register(
     "passport", client_id="app", client_secret=env["CONNECTOR_SECRET"],
     server_metadata_url=env["CONNECTOR_ISSUER"] + "/.well-known/openid-configuration",
@@ -27,12 +28,13 @@ def login() -> ResponseReturnValue:
 @app.get("/callback")
 def callback() -> ResponseReturnValue:
     session["passport"] = passport.authorize_access_token()["userinfo"]["sub"]
+    session["after"] = sign_outs.get(session["passport"])
     return redirect("/")
 
 
 @app.get("/")
 def home() -> ResponseReturnValue:
-    if "passport" not in session:
+    if "passport" not in session or session["after"] != sign_outs.get(session["passport"]):
         return '<a href="/login">Sign in with your data passport</a>'
     purchases = api(f"/v1/customers/{session['passport']}/records/purchase", format="csv")
     return f"{session['passport']}\n{purchases.text}", purchases.status_code, {"Content-Type": "text/plain; charset=utf-8"}
@@ -44,6 +46,8 @@ def webhook() -> ResponseReturnValue:
     while events := api("/v1/events", after=cursor).json()["events"]:
         for event in events:
             print(event["type"], event["data"]["customer"], event["data"].get("deleteBy", ""), flush=True)
+            if event["type"] == "customer.signed-out":
+                sign_outs[event["data"]["customer"]] = event["id"]
             cursor = event["id"]
     return ""
 

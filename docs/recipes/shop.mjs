@@ -34,6 +34,7 @@ app.get('/callback', async (req, res) => {
   save(`grants/${grant.name}`, grant)
   delete requests[req.query.state]
   req.session.accepted = [...accepted, grant.name]
+  req.session.grant = grant.text
   res.redirect('/purchases')
 })
 
@@ -44,14 +45,18 @@ app.get('/purchases', async (req, res) => {
   const signal = AbortSignal.timeout(60_000)
   const { text } = JSON.parse(readFileSync(file, 'utf8'))
   const access = await company.resume(text, { onReplaced: (grant) => save(file, grant), signal })
+  await company.checkSigner(req.session.grant, { signal }) // the customer may have removed this device
   const purchases = []
   for await (const purchase of access.records('purchase', { signal })) purchases.push(purchase)
   res.json(purchases)
 })
 
+app.post('/sign-out', (req, res) => req.session.destroy(() => res.sendStatus(204)))
+
 app.use((error, req, res, next) => {
   if (!(error instanceof DcannError)) return next(error)
   console.error(error.message)
+  if (error.reason === 'key-gone') req.session.destroy()
   res.status(error.retryable ? 503 : 403).json({ reason: error.reason })
 })
 app.listen(new URL(APP_URL).port, '127.0.0.1')

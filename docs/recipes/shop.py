@@ -15,6 +15,7 @@ app.secret_key = urandom(32)
 
 # Each file in this directory stands for a row of your database. In production, the row belongs to an account.
 Path("grants").mkdir(exist_ok=True)
+began_with: dict[str, str] = {}  # the grant that each session has accepted, by name; it is too long for the cookie
 
 
 def save(file: Path, grant: Grant) -> None:
@@ -40,6 +41,7 @@ def callback() -> ResponseReturnValue:
     requests = dict(session.get("requests", []))
     grant = company.accept(requests.pop(request.args.get("state"), None), request.url, deadline=20).grant
     save(Path("grants", grant.name), grant)
+    began_with[grant.name] = grant.text
     session.update(requests=list(requests.items()), accepted=accepted[-2:] + [grant.name])
     return redirect("/purchases")
 
@@ -47,17 +49,27 @@ def callback() -> ResponseReturnValue:
 @app.get("/purchases")
 def purchases() -> ResponseReturnValue:
     file = Path("grants", session.get("accepted", ["none"])[-1])
-    if not file.exists():
+    if not file.exists() or file.name not in began_with:
         return redirect("/connect")
 
     text = json.loads(file.read_text())["text"]
     access = company.resume(text, on_replaced=lambda grant: save(file, grant), deadline=20)
+    company.check_signer(began_with[file.name], deadline=20)  # the customer may have removed this device
     return list(access.records("purchase", deadline=40))
+
+
+@app.post("/sign-out")
+def sign_out() -> ResponseReturnValue:
+    for name in session.pop("accepted", []):
+        began_with.pop(name, None)
+    return "", 204
 
 
 @app.errorhandler(DcannError)
 def failed(error: DcannError) -> ResponseReturnValue:
     app.logger.warning(error)
+    if error.reason == "key-gone":
+        sign_out()
     return {"reason": error.reason}, 503 if error.retryable else 403
 
 

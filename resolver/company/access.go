@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
 )
 
 // This file keeps a grant usable over time. A grant is a holder's signed permission to use some strands, which are
@@ -25,6 +26,8 @@ type Access struct {
 	renewing chan struct{} // lock, held while a caller renews the token
 	state    atomic.Pointer[state]
 	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
+
+	signed atomic.Pointer[grant.Grant] // the grant at the time of BindToSigner; nil without that call
 }
 
 // state is a snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
@@ -87,9 +90,39 @@ func (a *Access) Classes(location string) []string {
 	return slices.Clone(s.grant.Class)
 }
 
+// BindToSigner makes every call fail with grant.KeyGone once the key that signed the present grant has left the passport,
+// even if the holder keeps the grant by signing a successor. Call it on an Access that serves a browser's session, and end
+// the session on that error. Otherwise a stolen device keeps its session after the holder has removed it.
+func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
+
+// checkSigner enforces BindToSigner for the grant in use. The gate itself checks the key that signed that grant.
+func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool) error {
+	signed := a.signed.Load()
+	if signed == nil || signed.Name == inUse.Name {
+		return nil
+	}
+
+	query := resolver.Query{RecordOnly: true, Fresh: fresh}
+	holder := resolver.Party(a.company.resolver.Find(ctx, string(signed.Iss), query))
+	if holder.Unproved != nil {
+		return holder.Unproved
+	}
+	if holder.Record == nil { // the gate rejects a closed or moving passport, and says which it is
+		return nil
+	}
+	if _, err := signed.Verify(holder.Record); err != nil {
+		return grant.Errorf(grant.KeyGone, "%s no longer lists the key %s, which began this session", signed.Iss, signed.KeyID)
+	}
+	return nil
+}
+
 // current returns a state with a valid token, and renews the token if needed. refused is a state whose token the gate has
 // just rejected, or nil.
 func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
+	if err := a.checkSigner(ctx, a.Grant(), false); err != nil {
+		return nil, err
+	}
+
 	if s := a.state.Load(); s != refused && s.suspect.Load() {
 		if a.checkRelocation(ctx, s) {
 			refused = s
@@ -117,6 +150,11 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A successor may follow the key's removal at once, so a cached record is not enough.
+	if err := a.checkSigner(ctx, conn.grant, conn.grant.Name != s.grant.Name); err != nil {
+		return nil, err
+	}
+
 	s = s.next(conn)
 	a.state.Store(s)
 	return s, nil

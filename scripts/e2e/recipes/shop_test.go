@@ -71,6 +71,16 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	v.loseDevice(t)
 	s.startShop(t, l, company)
 	v.expect("new keys", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
+
+	// The customer removes the device that began the session, and keeps the permission.
+	v.loseDevice(t)
+	v.dcann("grant", "renew", "--yes", "Tea Shop")
+	v.expect("removed device", purchases, `"key-gone"`)
+	v.expectSignedOut("removed device")
+
+	v.expect("new device", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
+	s.shell(t, `curl -sSf -X POST -b "$1" "$2/sign-out"`, v.cookies, v.site)
+	v.expectSignedOut("sign-out")
 	s.shell(t, "rm -r grants")
 }
 
@@ -108,6 +118,14 @@ func (v visitor) expect(step, url, want string) {
 	v.t.Helper()
 	if got := v.fixture.shell(v.t, `curl -sSL -b "$1" -c "$1" "$2"`, v.cookies, url); !strings.Contains(got, want) {
 		v.t.Fatalf("%s: the shop responded %.300s, want %s", step, got, want)
+	}
+}
+
+func (v visitor) expectSignedOut(step string) {
+	v.t.Helper()
+	got := v.fixture.shell(v.t, `curl -sS -b "$1" -o /dev/null -w '%{redirect_url}' "$2/purchases"`, v.cookies, v.site)
+	if got != v.site+"/connect" {
+		v.t.Fatalf("%s: the shop redirects to %q, want /connect", step, got)
 	}
 }
 

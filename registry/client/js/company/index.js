@@ -4,7 +4,7 @@ import { signalOf } from './abort.js'
 import { Access } from './access.js'
 import { guardedLookup } from './addresses.js'
 import { isFeedCursor, readFeed } from './changes.js'
-import { checkAnswers, readCallback } from './checks.js'
+import { checkAnswers, checkSignature, readCallback } from './checks.js'
 import { check, checkOptions, convertRefusal, DcannError, hasReason } from './errors.js'
 import { Transport } from './http.js'
 import { Identity } from './identity.js'
@@ -123,6 +123,18 @@ export class Company {
     const connection = await this.#vaults.follow(signal, stored)
     if (connection.grant.name !== stored.name) await onReplaced?.(describe(connection.grant))
     return new Access(new Session(this.#vaults, connection, onReplaced))
+  }
+
+  /**
+   * Fails with `key-gone` if the key that signed a grant has left the passport. End the browser's session then: its
+   * device may be stolen, and the customer may have kept the permission with a successor. Call it after `resume`.
+   * @param {string} grantText the grant that `accept` returned in this session, not its successor
+   * @param {import('./types.js').CallOptions} [options]
+   */
+  async checkSigner(grantText, options = {}) {
+    const { signal } = checkOptions(options, 'signal')
+    const grant = await readStored(grantText)
+    await this.#resolver.withParty(signal, grant.content.iss, (holder) => checkSignature(grant, holder))
   }
 
   /**

@@ -8,7 +8,7 @@ from typing import Any, Literal, Protocol
 
 from ._access import Access
 from ._changes import Changes, is_feed_cursor, read_feed
-from ._checks import check_answers, read_callback
+from ._checks import check_answers, check_signature, read_callback
 from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._grants import describe, parse_grant
@@ -155,6 +155,15 @@ class Company:
         if connection.grant.name != stored.name and on_replaced:
             on_replaced(describe(connection.grant))
         return Access(Session(self._vaults, connection, on_replaced))
+
+    def check_signer(self, grant_text: str, *, deadline: float | None = None) -> None:
+        """Fail with "key-gone" if the key that signed a grant has left the passport. Call it after resume.
+
+        End the browser's session then: its device may be stolen, and the customer may have kept the permission with a
+        successor. grant_text is the grant that accept returned in this session, not its successor.
+        """
+        grant = read_stored(grant_text)
+        self._resolver.with_party(Deadline(deadline), grant.claims["iss"], partial(check_signature, grant))
 
     def status(self, grant_text: str, *, deadline: float | None = None) -> Status:
         """Return whether a stored grant is "active", "paused" or "ended". This machine's clock never ends a grant.

@@ -236,7 +236,7 @@ test(
     ]
 
     for (const { language, file, program } of cases) {
-      assert.ok(sources[language].split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`)
+      assert.ok(sources[language].split('\n').filter(Boolean).length < 45, `${file} has 45 lines or more`)
       writeFileSync(join(dir, file), sources[language])
       const app = new Server(file, ['/bin/bash', ...inDemo(`exec '${program}' ${file}`)], () => fetch(url))
       t.after(() => app.remove())
@@ -257,6 +257,14 @@ test(
       await until('the ending', () => countRevocations() === (language === 'js' ? 1 : 2)) // a new cursor reads the earlier events too
       await phone.page.reload()
       assert.match(await phone.page.locator('body').innerText(), /"reason":"revoked"/)
+
+      // She recovers her passport, which removes the key that has signed in.
+      const countSignOuts = () => app.log().split(`customer.signed-out ${id}`).length - 1
+      const earlier = countSignOuts()
+      await shell('rm -r "$DCANN_WALLET"; dcann wallet recover --undo none --yes sheet.txt')
+      await until('the sign-out', () => countSignOuts() > earlier)
+      await phone.page.reload()
+      await phone.page.getByRole('link', { name: 'Sign in with your data passport' }).waitFor()
       await app.remove()
     }
   },

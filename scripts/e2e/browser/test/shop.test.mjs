@@ -34,6 +34,16 @@ test('the shop shows her purchases as text, adds one, and says so when she has s
   await checkScreen(page, 'shop-purchases')
   assert.equal(JSON.parse(await asCustomer('vault ls purchases -o json')).length, 2)
 
+  // After a sign-out, a copy of the cookies opens nothing.
+  const cookies = await context.cookies()
+  await page.getByRole('button', { name: 'Sign out' }).click()
+  await page.getByRole('link', { name: 'Connect your passport' }).waitFor()
+  await context.addCookies(cookies)
+  await page.reload()
+  await page.getByRole('link', { name: 'Connect your passport' }).waitFor()
+
+  await page.goto(await asCustomer(['grant', 'approve', '--yes', await newRequestLink()]))
+  await page.getByText('mostly on Shoes').waitFor()
   await asCustomer(`grant revoke ${testbed.shop.id}`)
   await page.reload()
   await page.getByText('You have stopped sharing').waitFor()
