@@ -132,6 +132,7 @@ test('no default lets a removed device back in, publishes a strand, or keeps a c
         kept.every(({ by }) => by === 'holder'),
         `a change of the thief is final: ${where}`,
       )
+      ok(change?.by !== 'holder', `the undo begins at a change of the holder: ${where}`)
 
       const present = story.changes.at(-1).record
       const result = change?.base ?? present
@@ -148,17 +149,21 @@ test('no default lets a removed device back in, publishes a strand, or keeps a c
   )
 })
 
-test('the victim of a plain theft is advised to undo it, and that is preselected unless an earlier change is open', () => {
-  for (const theft of ['removeDevice', 'removeSheet']) {
-    for (const hasOwnChange of [false, true]) {
+test('a plain theft is pointed out, and its undo is preselected only if the sheet has no other way', () => {
+  for (const hasOwnChange of [false, true]) {
+    const kinds = {
+      removeDevice: { unconfirmed: 'suspect', confirmed: 'suspect' },
+      removeSheet: { unconfirmed: hasOwnChange ? 'atLeast' : 'undo', confirmed: 'undo' },
+    }
+    for (const [theft, { unconfirmed, confirmed }] of Object.entries(kinds)) {
       const story = new Story()
       if (hasOwnChange) story.take('holder', 'tablet', 'tag')
       story.take('thief', 'phone', theft)
       const change = story.changes.at(-1)
       story.take('thief', 'phone', 'moveAway')
 
-      deepStrictEqual(story.advise([], false), { kind: hasOwnChange ? 'atLeast' : 'undo', change })
-      deepStrictEqual(story.advise(hasOwnChange ? ['c1'] : [], false), { kind: 'undo', change })
+      deepStrictEqual(story.advise([], false), { kind: unconfirmed, change })
+      deepStrictEqual(story.advise(hasOwnChange ? ['c1'] : [], false), { kind: confirmed, change })
     }
   }
 })

@@ -119,11 +119,11 @@ const addDiary = { ...addSheet, strands: ['original'] }
 const cases = [
   { step: { strands: ['tagged'] }, kind: 'strand.edited', advice: 'unsure' },
   { step: { strands: ['moved'] }, kind: 'strand.moved', advice: 'unsure' },
-  { step: { strands: ['unaccredited'] }, kind: 'strand.moved', advice: 'undo' },
-  { step: { strands: ['public'] }, kind: 'strand.published', advice: 'undo' },
+  { step: { strands: ['unaccredited'] }, kind: 'strand.moved', advice: 'suspect' },
+  { step: { strands: ['public'] }, kind: 'strand.published', advice: 'suspect' },
   { step: { strands: ['swapped'] }, kind: 'strand.replaced', advice: 'unsure' },
   { step: { strands: ['decoy'] }, kind: 'strand.removed', advice: 'unsure' },
-  { step: { rotation: ['sheet', 'phone', 'thief'] }, kind: 'device.added', advice: 'undo' },
+  { step: { rotation: ['sheet', 'phone', 'thief'] }, kind: 'device.added', advice: 'suspect' },
   { step: { rotation: ['phone'] }, kind: 'sheet', advice: 'undo' },
   { step: { rotation: ['new', 'phone'] }, kind: 'sheet.replaced', advice: 'undo' },
   { step: { signer: 'thief', strands: ['tagged'] }, kind: 'strand.edited', advice: 'undo' },
@@ -147,15 +147,15 @@ for (const { step, kind, advice } of cases) {
     const adviceIf = (...confirmed) => advise(undoable, evidenceOf(changes, confirmed), recovery)
 
     deepStrictEqual(changes.slice(1).map(kindsOf), [['device.added'], ['sheet.added'], ['strand.added'], [kind]])
-    deepStrictEqual(adviceIf('c3'), advice === 'undo' ? { kind: advice, change: changes[4] } : { kind: advice })
+    deepStrictEqual(adviceIf('c3'), advice === 'unsure' ? { kind: advice } : { kind: advice, change: changes[4] })
 
     // The holder must decide about an unconfirmed change that would be kept.
-    strictEqual(adviceIf().kind, advice === 'undo' ? 'atLeast' : 'unsure')
+    strictEqual(adviceIf().kind, advice === 'undo' ? 'atLeast' : advice)
     if (!kind.startsWith('sheet')) strictEqual(adviceIf('c3', 'c4').kind, 'keep')
   })
 }
 
-test('undoing the removal of a device is recommended only if all other devices go', () => {
+test('undoing the removal of a device gets a warning if the other devices stay', () => {
   const changes = history(
     addSheet,
     { signer: 'sheet', rotation: ['sheet', 'phone', 'tablet'] },
@@ -163,7 +163,15 @@ test('undoing the removal of a device is recommended only if all other devices g
   )
   const adviceIf = (keepsDevices) => advise(changes.slice(-1), evidenceOf(changes), { sheet: 'sheet', keepsDevices })
   strictEqual(adviceIf(true).kind, 'regain')
-  strictEqual(adviceIf(false).kind, 'undo')
+  strictEqual(adviceIf(false).kind, 'suspect')
+})
+
+test('a new device preselects nothing after the holder has listed a strand and moved it', () => {
+  const changes = history(addSheet, addDiary, { ...addDiary, strands: ['public'] }, { ...addDiary, strands: ['moved'] })
+  for (const keepsDevices of [true, false]) {
+    const advice = advise(changes.slice(-2), evidenceOf(changes), { sheet: 'sheet', keepsDevices })
+    deepStrictEqual(advice, { kind: 'suspect', change: changes[4] })
+  }
 })
 
 test("a move by a device that the sheet's finder has added is not kept by default", () => {

@@ -6,6 +6,7 @@ import { atEachVault, gateOf } from './parties.js'
 import { linkSuccessors, updateGrantCache, verifyListedGrant } from './permissions.js'
 import { peek, unreadableOf } from './unreadable.js'
 
+/** @import { Strand } from '../../../../registry/client/js/index.js' */
 /** @import { Held } from '../../../../registry/client/js/session.js' */
 /** @import { Unreached } from './parties.js' */
 /** @import { VerifiedGrant } from './permissions.js' */
@@ -34,6 +35,8 @@ export class Listing {
   lost = []
   /** A vault says that the move of one of the holder's strands is not finished. */
   moving = false
+  /** @type {Strand[]} the strands of the passport whose vault lacks their place, as after an undone deletion */
+  missing = []
   /** @type {Unreached[]} the former vaults that did not answer */
   former = []
   /** @type {Unreadable[]} among the grants that the methods have looked at so far */
@@ -59,6 +62,11 @@ export class Listing {
     listing.former = former
     for (const { provider, places, lost = [] } of results) {
       for (const { from, to } of lost) listing.lost.push({ from, to, provider })
+
+      for (const { strand } of session.strands) {
+        if (strand.provider === provider && !places.some(({ path }) => path === strand.path))
+          listing.missing.push(strand)
+      }
 
       for (const { path, from, arrived, to } of places) {
         const inPassport = session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)

@@ -79,10 +79,11 @@ export function recentDevices({ own, sheets }, since) {
 
 /**
  * @typedef {object} Advice what to say about the changes that a sheet can undo
- * @property {'keep' | 'undo' | 'atLeast' | 'regain' | 'unsure'} kind only the first two may be preselected
+ * @property {'keep' | 'undo' | 'atLeast' | 'suspect' | 'regain' | 'unsure'} kind only the first two may be preselected
  *   - keep: the holder has confirmed every change
- *   - undo: `change` looks like a thief's, and the holder has confirmed all before it
+ *   - undo: an unknown key has signed `change`, or it blocks the sheet. The holder has confirmed all before it
  *   - atLeast: `change` should be undone, but only the holder can tell whether that is the right place to start
+ *   - suspect: `change` is what a thief would do, but one of the holder's own keys has signed it
  *   - regain: undoing `change` would give a removed device its access back
  *   - unsure: the changes may be the holder's or a thief's
  * @property {Change} [change]
@@ -108,6 +109,8 @@ export function advise(undoable, evidence, { sheet, keepsDevices }) {
   if (bringsKeyBack(undone, sheet, keepsDevices)) {
     return { kind: blocksSheet(change, sheet) ? 'atLeast' : 'regain', change }
   }
+  if (evidence.own.has(change.signer) && !blocksSheet(change, sheet)) return { kind: 'suspect', change }
+
   const isClear = undoable.slice(0, at).every(isConfirmed) && !undoesProtection(undone, evidence)
   return { kind: isClear ? 'undo' : 'atLeast', change }
 }

@@ -17,7 +17,7 @@ import { pagedList, unreachableNotices } from '../ui/lists.js'
 import { emptyState, notice, page, paragraph, section } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { companyName, granteeName, listOf } from '../ui/words.js'
+import { companyName, givenText, granteeName, listOf } from '../ui/words.js'
 import { deletionSection, standingNotices, standingOf } from './company-status.js'
 import { owedCard } from './owed-card.js'
 import { confirmRevocation } from './revoke-dialog.js'
@@ -138,6 +138,7 @@ function revocableRow(session, grant, titleOf) {
   return grantRow(
     { grant, title, href: `#/permissions/${grant.name}`, end },
     detail && h('div', { class: 'clamp' }, detail),
+    h('div', null, givenText(grant)),
     grantBadges(grant),
   )
 }

@@ -105,11 +105,13 @@ export async function refusedPage(session, error, request, homeLink) {
  * @param {Company} company
  * @param {Decision} decision
  * @param {(further: Child) => Child} renderAnswer gives the rest of the screen, which must have the further terms
+ * @param {HTMLElement | HTMLElement[]} [prompt] offers to use an existing passport. Below the terms, the buttons would
+ *   hide it
  */
-export async function consentPage(host, request, company, decision, renderAnswer) {
+export async function consentPage(host, request, company, decision, renderAnswer, prompt) {
   const { name } = company.record
   if (request.signInAlone) {
-    const rest = h('div', { class: 'asking' }, renderAnswer(undefined))
+    const rest = h('div', { class: 'asking' }, prompt, renderAnswer(undefined))
     return page({ title: t('login.title', { company: name }) }, companyRow(company), rest)
   }
 
@@ -122,6 +124,7 @@ export async function consentPage(host, request, company, decision, renderAnswer
     { title: t('request.title', { company: name }) },
     h('div', { class: 'marks' }, h('strong', null, company.record.domain), accreditedBadge(company.id)),
     request.links.length > 0 && h('p', { class: 'value' }, linksAsked(request)),
+    prompt,
     mainTermsCard,
     h('div', { class: 'asking' }, renderAnswer(furtherTerms(decision.permission, termsContext()))),
   )

@@ -7,7 +7,7 @@ import { mayCover } from '../model/unreadable.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace, replaceOrHide } from '../ui/dom.js'
 import { badge, emptyState, list, notice, page, paragraph, row, section } from '../ui/parts.js'
-import { whenShown } from '../ui/router.js'
+import { redraw, whenShown } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
 import { folderName, joinWithDots, kindName, listOf, shapeOf } from '../ui/words.js'
 import { noSheetNotice, sheetReminderPage } from './add-sheet.js'
@@ -42,6 +42,7 @@ export default async function dataScreen({ session, signal }) {
     const grants = await listing.all(signal)
     if (signal.aborted) return
     for (const { update } of rows) update(listing, grants)
+    if (!listing.moving && (await forgetEndedMove(session)) && !signal.aborted) await redraw()
   })
 
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
@@ -80,6 +81,17 @@ export default async function dataScreen({ session, signal }) {
   )
 }
 
+/**
+ * Drops this browser's record of a move that another device has ended, and returns whether it did.
+ * @param {Session} session
+ */
+async function forgetEndedMove(session) {
+  if (!session.steps.get('move-vault')) return false
+  const { findUnfinishedMoves } = await import('../model/move-state.js')
+  await findUnfinishedMoves(session).catch(() => {}) // the record stays until the vaults and the registry answer
+  return !session.steps.get('move-vault')
+}
+
 const statusRegion = () => h('div', { class: 'stack', role: 'status', hidden: true })
 
 /**
@@ -93,6 +105,7 @@ async function folderRow(session, strands) {
   const description = h('div', null, joinWithDots(listOf(kinds), listOf([...new Set(vaultNames)])))
   const badges = h('span', { class: 'marks' }, audienceBadges(strands))
   const title = h('span', null, folderLink(strands[0]).title)
+  const element = row({ ...folderLink(strands[0]), title, detail: [description, badges] })
 
   /**
    * @param {Listing} listing
@@ -104,13 +117,17 @@ async function folderRow(session, strands) {
     )
     replace(badges, audienceBadges(strands, isUnreachable ? undefined : grants, listing.unreadable))
     replace(title, folderLink(strands[0]).title) // a grant may have shown that this is an answer to a coalition
+
+    // The screen of a folder offers to restore it, which those of records and details do not.
+    const missing = strands.find((strand) => listing.missing.some(({ id }) => id === strand.id))
+    if (missing && !isLinkStrand(missing)) element.querySelector('a')?.setAttribute('href', `#/data/${missing.id}`)
   }
 
-  return { element: row({ ...folderLink(strands[0]), title, detail: [description, badges] }), update }
+  return { element, update }
 }
 
 /**
- * What the vaults have reported: lost data, and an unfinished move or closing that this browser did not know of.
+ * What the vaults have reported: lost data, deleted folders, and an unfinished move or closing that is news here.
  * @param {Session} session
  * @param {Listing} listing
  * @param {boolean} wasLeaving whether a closing was known before the vaults were asked
@@ -125,6 +142,11 @@ async function vaultNotices(session, listing, wasLeaving) {
       )
     }),
   )
+  if (listing.missing.length > 0) {
+    const { restoreOffer } = await import('./restore-offer.js')
+    const offer = await restoreOffer(session)
+    if (offer) notices.push(offer)
+  }
   // `session.steps` has the unfinished tasks that this browser knows of. Those have a banner already.
   if (listing.moving && !session.steps.get('move-vault')) {
     notices.push(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))

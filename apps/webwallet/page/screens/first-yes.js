@@ -71,24 +71,23 @@ export async function firstYes(context, request, company, { unlock, otherWays })
       !error && link(t('welcome.begin'), '#/begin', { kind: 'primary' }),
       button(t('request.no'), () => signUp.decline(), { kind: 'primary' }),
     )
-    return consentPage(host, request, company, decision, (furtherTerms) => [
-      prompt,
-      reason,
-      furtherTerms,
-      otherWays,
-      h('div', { class: 'decision' }, buttons),
-    ])
+    /** @param {Child} furtherTerms */
+    const refusal = (furtherTerms) => [reason, furtherTerms, otherWays, h('div', { class: 'decision' }, buttons)]
+    return consentPage(host, request, company, decision, refusal, prompt)
   }
 
   const { form, inputs, filePicker } = signUpForm(signUp, listing, otherWays)
   const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localhostWarning(host)]
 
-  return consentPage(host, request, company, decision, (furtherTerms) => {
+  /** @param {Child} furtherTerms */
+  function completeForm(furtherTerms) {
     // The inputs come first, so that they are in view together with Yes. A file's summary is long, and would
     // push the terms out of sight.
     form.prepend(stack(inputs, furtherTerms, filePicker, notes))
-    return [prompt, form]
-  })
+    return form
+  }
+
+  return consentPage(host, request, company, decision, completeForm, prompt)
 }
 
 /**

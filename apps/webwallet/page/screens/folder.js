@@ -3,7 +3,7 @@ import { isFileName, Refusal } from '../../../../registry/client/js/index.js'
 import { parseName } from '../../../../registry/client/js/shapes.js'
 import { nameOf } from '../model/parties.js'
 import { isLinkStrand, listedAt } from '../model/permissions.js'
-import { Problem } from '../model/problem.js'
+import { Problem, isUnanswered } from '../model/problem.js'
 import { strandsOf } from '../model/records.js'
 import { mayCover } from '../model/unreadable.js'
 import { deleteStrand, filesOf, strandOf, vaultWithoutTrash } from '../model/vaults.js'
@@ -18,6 +18,7 @@ import { date, t } from '../ui/text.js'
 import { fileName, folderName, joinWithDots, kindName, listOf, sizeText } from '../ui/words.js'
 import { grantList } from './company.js'
 import { audienceBadges, downloadButton, grantsOf } from './data.js'
+import { restoreOffer } from './restore-offer.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
 
@@ -246,7 +247,10 @@ function safeFileName(name) {
  * @param {Strand} strand
  * @param {unknown} error
  */
-function listingError(session, strand, error) {
+async function listingError(session, strand, error) {
+  const offer = !isUnanswered(error) && (await restoreOffer(session, strand.id))
+  if (offer) return offer
+
   return [
     alertBox(explain(error)),
     actions(

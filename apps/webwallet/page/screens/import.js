@@ -2,6 +2,7 @@
 // import-preview.js.
 // An export is a file of the holder's data from a bank or a service. A part is its records of one type ("shape").
 import { Refusal } from '../../../../registry/client/js/index.js'
+import { fingerprintOf, rememberSigns, signsFor } from '../model/import-signs.js'
 import { Import, listImports, storedTransactions, unfinishedImports } from '../model/import.js'
 import { Problem } from '../model/problem.js'
 import { button, form, stoppable } from '../ui/actions.js'
@@ -131,6 +132,9 @@ export async function readAndContinue(flow, readSignal, showProgress) {
  * @param {AbortSignal} signal
  */
 export function createFlow(session, files, next, signal) {
+  /** @type {string | undefined} */
+  let fingerprint
+
   /** @type {Flow} */
   const flow = {
     session,
@@ -146,7 +150,12 @@ export function createFlow(session, files, next, signal) {
        */
       const onProgress = (done, total) =>
         showProgress?.(t('import.reading', { percent: Math.floor((100 * done) / (total || 1)) }))
+
+      fingerprint ??= await fingerprintOf(files).catch(rethrowAsProblem)
       const { answers, remembered } = flow
+      for (const [key, sign] of Object.entries(signsFor(session.store, fingerprint))) {
+        answers[key] = { ...sign, ...answers[key] }
+      }
       const stored = storedTransactions(session)
       return readExport(files, { answers, remembered, stored, signal: readSignal, onProgress }).catch(rethrowAsProblem)
     },
@@ -155,6 +164,7 @@ export function createFlow(session, files, next, signal) {
     async preview(found, readSignal, showProgress) {
       for (const key in flow.answers) flow.remembered[key] = { ...flow.remembered[key], ...flow.answers[key] }
       session.store.set('import-answers', flow.remembered)
+      rememberSigns(session.store, fingerprint, flow.answers)
 
       /**
        * @param {number} at

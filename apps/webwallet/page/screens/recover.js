@@ -1,6 +1,7 @@
 // Uses the recovery sheet to add this device to a passport: beside the other devices (#/add-device), or in their place
 // (#/recover). The steps: enter the sheet, choose which recent changes to undo, and create a passkey. #/replace-sheet
-// is a recovery that also gets a new sheet, before the passkey.
+// is a recovery that also gets a new sheet, before the passkey. Every undo is made here, and it leaves the other
+// devices in the passport only if the holder says that the changes were her own.
 // The `rotation` keys of a passport are those that may change it: the sheet's and the devices'. In an opened sheet,
 // `open` lists the changes that it can still undo, and `evidence` is what is known of their keys, folders and vaults.
 import { readDisclosure } from '../../../../registry/client/js/index.js'
@@ -203,30 +204,61 @@ function changesStep(context, opened, chosen) {
  */
 async function afterReview(context, opened, undo) {
   const { host, params, signal } = context
-  if (params[0] !== 'replace-sheet') return show(passkeyStep(context, opened, undo))
+  if (params[0] === 'recover') return show(passkeyStep(context, opened, { undo }))
+  if (params[0] === 'add-device') {
+    return show(undo ? authorStep(context, opened, undo) : passkeyStep(context, opened, { keepsDevices: true }))
+  }
 
   const { passport, key } = opened
-  const onChecked = (/** @type {NewSheet} */ sheet) => show(passkeyStep(context, opened, undo, sheet))
+  const onChecked = (/** @type {NewSheet} */ newSheet) => show(passkeyStep(context, opened, { undo, newSheet }))
   const step = await newSheetStep(host, passport.id, key, { seen: passport.head, undo }, onChecked)
   if (!signal.aborted) show(step)
+}
+
+/**
+ * Asks whether a thief has made the changes. Nothing is preselected, because a stolen device signs as its owner does.
+ * @param {Context} context
+ * @param {OpenedSheet} opened
+ * @param {Change} undo
+ */
+function authorStep(context, opened, undo) {
+  const options = ['thief', 'holder'].map((value) => ({
+    value,
+    label: t(`undo.by.${value}`),
+    detail: t(`undo.by.${value}.detail`),
+  }))
+
+  /** @param {FormData} data */
+  function submit(data) {
+    if (!data.has('author')) throw new Problem('error.undo.choose')
+    show(passkeyStep(context, opened, { undo, keepsDevices: data.get('author') === 'holder' }))
+  }
+
+  const reviewChanges = () => show(changesStep(context, opened, undo.name))
+  return page(
+    { title: t('undo.by'), lead: t('undo.by.lead', { change: changeSummary(undo, opened.evidence) }) },
+    form(
+      { text: t('continue'), beside: [button(t('recover.look'), reviewChanges, { kind: 'quiet' })] },
+      submit,
+      choices({ legend: t('undo.by.legend'), name: 'author' }, options),
+    ),
+  )
 }
 
 /**
  * Says what will happen, and then signs the change that adds this device.
  * @param {Context} context
  * @param {OpenedSheet} opened
- * @param {Change} [undo]
- * @param {NewSheet} [newSheet] replaces the opened one
+ * @param {{ undo?: Change, keepsDevices?: boolean, newSheet?: NewSheet }} choice `newSheet` replaces the opened one
  * @returns {HTMLElement}
  */
-function passkeyStep(context, opened, undo, newSheet) {
+function passkeyStep(context, opened, { undo, keepsDevices, newSheet }) {
   const { host, session } = context
-  const [mode] = context.params
   const { passport, key, open: undoable, evidence } = opened
-  const replacesDevices = mode !== 'add-device'
+  const replacesDevices = !keepsDevices
   const { rotation } = baseFor(passport, key, undo)
   const strongerKeys = rotation.slice(0, rotation.indexOf(key.multikey))
-  // To call off a move or a closing, the passkey that the holder has is enough.
+  // To undo her own change, the passkey that the holder has is enough. A thief may have a copy of it.
   const reusesPasskey =
     !replacesDevices && session?.id === passport.id && rotation.includes(session.device.rotation.multikey)
 
@@ -257,7 +289,8 @@ function passkeyStep(context, opened, undo, newSheet) {
     const recovered = await openSession(host, device)
     await forgetRemovedPasskeys(recovered.passport)
     await enterSession(recovered, needsReview ? '#/review' : undefined)
-    toast(t(needsReview ? 'recover.done' : 'add-device.done'))
+    if (replacesDevices) toast(t('recover.done'))
+    else toast(t(undo ? 'undo.done' : 'add-device.done'))
   }
 
   /** @type {[IconName, string][]} */

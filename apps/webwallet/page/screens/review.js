@@ -9,6 +9,7 @@ import { choices, note, notice, page } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { granteeName, listOf, reviewed } from '../ui/words.js'
+import { restoreOffer } from './restore-offer.js'
 import { confirmRevocation } from './revoke-dialog.js'
 import { sheetWarnings } from './sheet-warnings.js'
 
@@ -32,6 +33,7 @@ async function orphanedGrants(session) {
 /** @param {Context} context */
 export default async function reviewScreen({ session }) {
   const { grants, complete } = await orphanedGrants(session)
+  const offer = await restoreOffer(session)
   const hints = [
     !complete && notice('warning', t('review.unreached')),
     notice('info', t('review.deleted'), ' ', h('a', { href: '#/deleted' }, t('review.deleted.link'))),
@@ -41,6 +43,7 @@ export default async function reviewScreen({ session }) {
     return page(
       { title: t('review.none'), lead: complete && t('review.none.lead') },
       sheetWarnings(session),
+      offer,
       hints,
       actions(button(t('continue'), proceed, { kind: 'primary' })),
     )
@@ -74,6 +77,7 @@ export default async function reviewScreen({ session }) {
   return page(
     { title: t('review.title'), lead: t('review.lead') },
     sheetWarnings(session),
+    offer,
     form(
       { text: t('review.apply'), beside: [button(t('review.later'), proceed)] },
       submit,

@@ -244,11 +244,15 @@ export function statusBadge({ status, ended, superseded }) {
  * @param {string} data
  */
 export function reviewed(grant, data) {
-  return t(grant.content.replaces ? 'review.renewed' : 'review.detail', {
-    data,
-    given: dateTime(grant.content.iat * 1000),
-    until: expiryText(grant),
-  })
+  return joinWithDots(data, givenText(grant), expiryText(grant))
+}
+
+/**
+ * When a grant was given, which tells it from others with the same terms.
+ * @param {VerifiedGrant} grant
+ */
+export function givenText({ content }) {
+  return t(content.replaces ? 'grant.reissued' : 'grant.givenAt', { time: dateTime(content.iat * 1000) })
 }
 
 /**

@@ -377,6 +377,12 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
   await press(phone, msgFirst('import.undo.dated'))
   await answerDialog(phone, msg('import.undo'))
   await confirmImport(phone, 5)
+
+  // Most rows have a minus, which speaks against her answer. The same file is still not asked about again.
+  await press(phone, msg('import.more'))
+  await readExport(phone, file('2026-03-12,Bistro,48.00,USD,Posted'))
+  await phone.page.getByRole('button', { name: msg('import.change') }).click()
+  assert.equal(await phone.page.getByLabel(msg('import.q.sign')).inputValue(), 'spent')
 })
 
 test('she imports a workbook with an unknown status and damaged letters', async () => {

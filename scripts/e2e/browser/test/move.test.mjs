@@ -91,7 +91,11 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await beginFailingMove()
   assert.match(await terminal('strand move --list'), /purchases.*copying/)
   await terminal(`strand move purchases --to ${testbed.vault2.id} --yes`)
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await phone.page.getByText(msg('unfinished.move-vault')).getByRole('link').click()
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault Two' }))
   await visit(phone, '#/data', msg('tab.data'))
+  assert.equal(await phone.page.getByText(msg('unfinished.move-vault')).count(), 0)
   await visit(phone, '#/move-vault', msg('moveVault.title'))
   await assert.rejects(openAsGrantee(grant), { reason: 'replaced' })
 

@@ -92,7 +92,7 @@ for (const prf of [true, false]) {
   test(`a stolen phone is noticed and locked out, and she keeps her own grant, ${variant}`, async () => {
     const stolenPhone = await newPhone({ prf })
     const tablet = await newPhone({ prf })
-    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolenPhone, () =>
+    const { result: sheet, reads: shopSessionWorks } = await connectShop(stolenPhone, () =>
       createPassport(stolenPhone, { prf }),
     )
     await tablet.open('#/add-device')
@@ -109,7 +109,7 @@ for (const prf of [true, false]) {
         () => true,
         () => false,
       )
-    assert.equal(await holderGrantWorks(), true)
+    assert.equal(await shopSessionWorks(), true)
     assert.equal(await thiefGrantWorks(), true)
 
     await followLink(stolenPhone, msg('banner.news.link'))
@@ -135,14 +135,15 @@ for (const prf of [true, false]) {
     await waitForError(tablet, msg('error.sheet.wrong', { place: 2 }))
     await maybeCheck(tablet, 'recover')
     await typeSheet(tablet, sheet)
-    assert.ok(await tablet.page.getByLabel(msg('change.device.removed', { count: 1 })).isChecked())
+    await waitForScreen(tablet, msg('recover.changes'))
+    assert.equal(await tablet.page.getByRole('radio', { checked: true }).count(), 0) // her own phone has signed it
+    await tablet.page.getByLabel(msg('change.device.removed', { count: 1 })).check()
 
     await maybeCheck(tablet, 'recover-changes')
     await press(tablet, msg('continue'))
     await maybeCheck(tablet, 'recover-passkey')
     await createPasskey(tablet, prf)
     await waitForScreen(tablet, msg('review.title'))
-    assert.equal(await holderGrantWorks(), false)
     assert.equal(await thiefGrantWorks(), false)
 
     // The recovery has stopped both grants. The holder keeps only her own.
@@ -153,8 +154,15 @@ for (const prf of [true, false]) {
     await press(tablet, msg('review.apply'))
     await confirmRevocation(tablet)
     await tablet.page.getByText(msg('review.done')).waitFor()
-    assert.equal(await holderGrantWorks(), true)
     assert.equal(await thiefGrantWorks(), false)
+
+    // The shop keeps its permission, but ends the session of the stolen phone.
+    await visit(tablet, `#/company/${testbed.shop.id}`, 'Corner Shop')
+    const kept = tablet.page.getByRole('listitem').filter({ hasText: msgLike('grant.reissued') })
+    const link = await kept.getByRole('link').getAttribute('href')
+    await openAsGrantee(link.split('/').at(-1))
+    await maybeCheck(tablet, 'company-kept')
+    assert.equal(await shopSessionWorks(), false)
 
     await visit(tablet, '#/add', msg('data.add'))
     await tablet.page.getByLabel(msg('form.kind')).selectOption({ index: 2 })
@@ -311,11 +319,21 @@ test('adding a device does not undo the removal of another by default', async ()
 test('the sheet calls off a move, and brings a closed passport back', async () => {
   const phone = await newPhone()
   const sheet = await createPassport(phone)
+  const tablet = await newPhone()
+  await tablet.open('#/add-device')
+  await typeSheet(tablet, sheet)
+  await createPasskey(tablet, true)
+  await waitForSignIn(tablet)
+  await reopen(phone)
+  const { record: before } = await recordOf('xz', sheet.id)
+
   /** @param {string} link */
   async function undo(link) {
     await followLink(phone, link)
     await typeSheet(phone, sheet)
     await waitForScreen(phone, msg('recover.changes'))
+    await press(phone, msg('continue'))
+    await phone.page.getByLabel(msg('undo.by.holder')).check()
     await press(phone, msg('continue'))
     await press(phone, msg('recover.confirm'))
     await waitForScreen(phone, msg('review.none'))
@@ -323,7 +341,7 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
     const { status, to, record } = await recordOf('xz', sheet.id)
     assert.equal(status, 'active')
     assert.equal(to, undefined)
-    assert.equal(record.rotation.length, 2)
+    assert.deepEqual(record.rotation.toSorted(), before.rotation.toSorted(), 'she keeps both devices')
   }
 
   await visit(phone, '#/move-country', msg('move.title'))
@@ -341,6 +359,8 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
   await waitForScreen(phone, msg('leave.closed'))
   await checkScreen(phone.page, 'closed')
   await undo(msg('leave.closed.back'))
+  await reopen(tablet, '#/data')
+  await waitForScreen(tablet, msg('tab.data'))
 })
 
 test('a new phone names each change, mends the number, and says what an undo costs', async () => {
