@@ -3,9 +3,11 @@ package shop
 import (
 	"errors"
 	"html"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
 )
 
@@ -43,6 +46,38 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 		site.ServeHTTP(answer, request)
 		if answer.Code != http.StatusForbidden || !strings.Contains(answer.Body.String(), html.EscapeString(messages[want])) {
 			t.Errorf("cookie %q: got %d %s, want 403 %s", cookie, answer.Code, answer.Body, want)
+		}
+	}
+}
+
+// A session ends on the server, so that a copy of its cookie opens nothing. Other sessions and other errors end none.
+func TestSessionEnds(t *testing.T) {
+	failWith := func(reason grant.Reason) func(*Shop, http.ResponseWriter, *http.Request) {
+		return func(s *Shop, w http.ResponseWriter, r *http.Request) {
+			s.fail(w, r, Page{Err: grant.Errorf(reason, "refused")})
+		}
+	}
+	signOut := func(s *Shop, w http.ResponseWriter, r *http.Request) {
+		if err := s.signOut(w, r); err != nil {
+			t.Error(err)
+		}
+	}
+
+	for name, test := range map[string]struct {
+		event func(*Shop, http.ResponseWriter, *http.Request)
+		want  []string
+	}{
+		"sign-out":       {signOut, []string{"bob"}},
+		"removed device": {failWith(grant.KeyGone), []string{"bob"}},
+		"outage":         {failWith(vault.Unavailable), []string{"alice", "bob"}},
+	} {
+		s := &Shop{Show: ShowHTML, visits: map[string]visit{"alice": {}, "bob": {}}}
+		request := httptest.NewRequest(http.MethodPost, "/", nil)
+		request.AddCookie(&http.Cookie{Name: cookieName, Value: "alice"})
+		test.event(s, httptest.NewRecorder(), request)
+
+		if got := slices.Sorted(maps.Keys(s.visits)); !slices.Equal(got, test.want) {
+			t.Errorf("%s: the sessions are %q, want %q", name, got, test.want)
 		}
 	}
 }

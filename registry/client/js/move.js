@@ -187,6 +187,11 @@ export async function findPassport(id, registries, { country: first = id.split('
 }
 
 /**
+ * Returns the pages of a closing proof, without the statements about private strands that are to stay behind.
+ * @typedef {(pages: string[], strands: import('./index.js').Disclosure[]) => Promise<string[]>} Redact
+ */
+
+/**
  * Brings a passport that its country has closed to the next one, with all its strands, and shows the old country
  * that it has arrived. It is idempotent, and resumes after an interruption. The error is a RegistryError of kind
  * conflict if the new country cannot take the passport: see canMove.
@@ -194,8 +199,9 @@ export async function findPassport(id, registries, { country: first = id.split('
  * @param {{ id: string, from: string, to: string, disclosures?: import('./index.js').Disclosure[] }} move
  *   disclosures are those of strands in the transfer's record, in case the old country withholds one
  * @param {Registries} registries
+ * @param {Redact} [redact]
  */
-export async function finishMove(key, { id, from, to, disclosures = [] }, registries) {
+export async function finishMove(key, { id, from, to, disclosures = [] }, registries, redact) {
   const donor = registries(from)
   const recipient = registries(to)
   await Promise.all([donor.info(), recipient.info()]) // sets their clocks
@@ -233,6 +239,7 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
     )
 
     closingProof = await donor.bundle(id, { ...linearizable, disclosures: listedDisclosures })
+    if (redact) closingProof = await redact(closingProof, listedDisclosures)
     try {
       await submitProof(recipient, '/v1/arrivals', closingProof)
     } catch (error) {

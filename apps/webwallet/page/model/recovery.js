@@ -17,6 +17,7 @@ import { passportOf, readSheet } from './sheet-input.js'
 import { Store } from './store.js'
 
 /** @import { Change, Key } from '../../../../registry/client/js/index.js' */
+/** @import { Redact } from '../../../../registry/client/js/move.js' */
 /** @import { Host } from './host.js' */
 /** @import { Device } from './passkey.js' */
 /** @import { Passport } from './passport.js' */
@@ -66,15 +67,16 @@ export async function createPassport(host, country) {
  * in the sheet's identifier was corrected.
  * @param {Host} host
  * @param {string | Uint8Array} source
+ * @param {Redact} redact
  */
-export async function openSheet(host, source) {
+export async function openSheet(host, source, redact) {
   const sheet = readSheet(source, await host.words())
   const { key, passport: found } = await passportOf(host, sheet)
   const { id } = found
 
   let passport = found
   if (passport.closed && passport.to && passport.record.rotation.includes(key.multikey)) {
-    await finishMove(key, { id, from: passport.country, to: passport.to }, host.registry)
+    await finishMove(key, { id, from: passport.country, to: passport.to }, host.registry, redact)
     passport = await readPassport(host, id)
   }
 

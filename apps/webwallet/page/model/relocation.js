@@ -3,6 +3,7 @@
 import { canMove, finishMove, transfer } from '../../../../registry/client/js/index.js'
 import { Problem, isOutage } from './problem.js'
 
+/** @import { Redact } from '../../../../registry/client/js/move.js' */
 /** @import { Session } from './session.js' */
 
 const taskName = 'move-country'
@@ -63,9 +64,10 @@ export function moveToEnd(session) {
  * Sends the arrival to the new country, and its proof to the old one.
  * @param {Session} session
  * @param {{ from: string, to: string }} move
+ * @param {Redact} redact
  */
-export function arrive({ host, id, device, strands }, move) {
-  const finish = () => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry)
+export function arrive({ host, id, device, strands }, move, redact) {
+  const finish = () => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry, redact)
   return host.withEachNode(finish, isOutage)
 }
 
@@ -73,11 +75,12 @@ export function arrive({ host, id, device, strands }, move) {
  * Brings a closed passport to its new country.
  * @param {Session} session
  * @param {{ from: string, to: string }} move
+ * @param {Redact} redact
  */
-export const endMove = (session, move) =>
+export const endMove = (session, move, redact) =>
   session.exclusive(taskName, async () => {
     session.steps.begin(taskName, move)
-    await arrive(session, move)
+    await arrive(session, move, redact)
     session.steps.end(taskName)
 
     await session.operate(async () => undefined) // signs nothing, but waits until gates can see the move

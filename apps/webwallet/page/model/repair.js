@@ -8,6 +8,7 @@ import { Problem } from './problem.js'
 import { arrive, canMoveTo } from './relocation.js'
 import { setStrands } from './vaults.js'
 
+/** @import { Redact } from '../../../../registry/client/js/move.js' */
 /** @import { Loss } from './loss.js' */
 /** @import { Session } from './session.js' */
 
@@ -31,6 +32,17 @@ function firstUnwanted(session, { stored, from, resumed }) {
 }
 
 /**
+ * The unconfirmed changes that a repair takes back although their signer stays in the passport. If they are a thief's,
+ * the repair does not lock him out.
+ * @param {Pick<Session, 'news'>} session
+ * @param {Loss} loss
+ */
+export function undoneWithoutLockout({ news }, { stored, resumed, from, wanted }) {
+  if (!stored || resumed) return []
+  return news.filter(({ seq, signer }) => seq >= from && wanted.rotation.includes(signer))
+}
+
+/**
  * Whether this device can sign the repair. Otherwise the holder needs her sheet.
  * @param {Session} session
  * @param {Loss} loss
@@ -48,12 +60,13 @@ export function canRepair(session, loss) {
  * Signs the lost changes, and waits until the host's resolver has taken them.
  * @param {Session} session
  * @param {string} reviewedHead the head of the history that the holder has looked at
+ * @param {Redact} redact
  */
-export async function repair(session, reviewedHead) {
+export async function repair(session, reviewedHead, redact) {
   // The new country has lost the passport's arrival, which must come before the later changes.
   const { closed, country, to } = session.passport
   if (closed && to) {
-    await arrive(session, { from: country, to })
+    await arrive(session, { from: country, to }, redact)
     await session.refresh()
   }
 

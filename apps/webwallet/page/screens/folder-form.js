@@ -2,6 +2,8 @@
 // The kinds are IRIs from a vocabulary, and are stored in a strand's `class`. A `special` kind is especially sensitive,
 // and may not be public.
 import { covers, isOpen } from '../../../../registry/client/js/index.js'
+import { mayLackGate, unlistWithoutGate } from '../model/no-gate.js'
+import { nameOf } from '../model/parties.js'
 import { grantsAt, linkStrandId } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { addStrand, editStrand } from '../model/vaults.js'
@@ -56,14 +58,14 @@ export default async function folderForm({ session, host, params: [id] }) {
     const name = existing?.id ?? slugOf(String(data.get('name')).trim() || kindName(settings.class[0]))
     if (!/^[a-z]/.test(name)) throw new Problem('error.form.name')
     if (!existing && name === linkStrandId) throw new Problem('error.folder.taken')
-    if (existing) {
-      const confirmed = await confirmIfGrantsStop(session, { ...existing, ...settings })
-      if (!confirmed) return
-    }
 
-    showProgress(t('form.saving'))
-    if (existing) await editStrand(session, existing, settings)
-    else await addStrand(session, { id: name, provider: chosenVault(data), ...settings }, invitationIn(data))
+    if (existing) {
+      const saved = await saveEdit(session, existing, settings, showProgress)
+      if (!saved) return
+    } else {
+      showProgress(t('form.saving'))
+      await addStrand(session, { id: name, provider: chosenVault(data), ...settings }, invitationIn(data))
+    }
     toast(t('form.saved'))
     await navigate(`#/data/${name}`, { replace: true })
   }
@@ -74,6 +76,31 @@ export default async function folderForm({ session, host, params: [id] }) {
     { title, back },
     form(t(existing ? 'form.save' : 'form.add'), submit, folderFields(Object.keys(classes), existing), vaultFields),
   )
+}
+
+/**
+ * Saves a folder's settings. Returns false if the holder declines a question.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {ReturnType<typeof readSettings>} settings
+ * @param {ShowProgress} showProgress
+ */
+async function saveEdit(session, strand, settings, showProgress) {
+  const turnsPrivate = strand.visibility === 'public' && settings.visibility !== 'public'
+  const skipsGate = turnsPrivate && (await mayLackGate(session, strand.provider))
+  const confirmed = skipsGate
+    ? await confirm({
+        title: t('form.noGate'),
+        body: t('form.noGate.body', { vault: await nameOf(session, strand.provider) }),
+        yes: t('form.save'),
+      })
+    : await confirmIfGrantsStop(session, { ...strand, ...settings })
+  if (!confirmed) return false
+
+  showProgress(t('form.saving'))
+  if (skipsGate) await unlistWithoutGate(session, strand, settings)
+  else await editStrand(session, strand, settings)
+  return true
 }
 
 /**

@@ -9,6 +9,7 @@ import { card, choices, notice, page, points } from '../ui/parts.js'
 import { hasPendingRequest, navigate, proceed, redraw } from '../ui/router.js'
 import { countryName, durationText, t } from '../ui/text.js'
 import { sheetRequiredPage } from './add-sheet.js'
+import { hidePrivateFolders } from './move-private.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
@@ -128,7 +129,7 @@ function finishPage(session, move) {
   /** @param {ShowProgress} showProgress */
   async function finish(showProgress) {
     showProgress(t('move.ending'))
-    await endMove(session, move)
+    await endMove(session, move, hidePrivateFolders)
     toast(t('move.done', names))
     if (hasPendingRequest()) await proceed()
     else await navigate('#/safety', { replace: true })

@@ -1,7 +1,7 @@
 // Uses the recovery sheet to add this device to a passport: beside the other devices (#/add-device), or in their place
 // (#/recover). The steps: enter the sheet, choose which recent changes to undo, and create a passkey. #/replace-sheet
-// is a recovery that also gets a new sheet, before the passkey. Every undo is made here, and it leaves the other
-// devices in the passport only if the holder says that the changes were her own.
+// is a recovery that also gets a new sheet, before the passkey. An undo leaves the other devices in the passport only
+// if the holder says that the changes were her own.
 // The `rotation` keys of a passport are those that may change it: the sheet's and the devices'. In an opened sheet,
 // `open` lists the changes that it can still undo, and `evidence` is what is known of their keys, folders and vaults.
 import { readDisclosure } from '../../../../registry/client/js/index.js'
@@ -20,10 +20,12 @@ import { card, choices, field, note, notice, page, points, section } from '../ui
 import { enterSession, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { authorBadge, changeSummary, timeAndSigner, undoConsequences } from './changes.js'
+import { hidePrivateFolders } from './move-private.js'
 import { finishReplacement, newSheetStep } from './replace-sheet.js'
 import { strongerKeyNotice } from './sheet-warnings.js'
 import { groupedId, secretField } from './sheet.js'
 import { localhostWarning, newPasskey, openSession } from './sign-in.js'
+import { authorChoice, wasThief } from './theft.js'
 
 /** @import { Change } from '../../../../registry/client/js/index.js' */
 /** @import { Device } from '../model/passkey.js' */
@@ -79,7 +81,7 @@ export default function sheetStep(context) {
     showProgress(t('recover.checking'))
     const sheetFile = fileInput.files?.[0]
     const sheet = sheetFile ? await savedSheet(sheetFile) : typedSheet(String(data.get('id')), wordsInput.value)
-    const found = await openSheet(host, sheet)
+    const found = await openSheet(host, sheet, hidePrivateFolders)
     // `refused`: the registry has lost a change in a restore, and that must be repaired before a device is added.
     if (found.passport.refused && mode === 'add-device') throw new Problem('error.repair.first') // before a passkey is made
 
@@ -216,31 +218,21 @@ async function afterReview(context, opened, undo) {
 }
 
 /**
- * Asks whether a thief has made the changes. Nothing is preselected, because a stolen device signs as its owner does.
+ * Asks whether a thief has made the changes.
  * @param {Context} context
  * @param {OpenedSheet} opened
  * @param {Change} undo
  */
 function authorStep(context, opened, undo) {
-  const options = ['thief', 'holder'].map((value) => ({
-    value,
-    label: t(`undo.by.${value}`),
-    detail: t(`undo.by.${value}.detail`),
-  }))
-
   /** @param {FormData} data */
-  function submit(data) {
-    if (!data.has('author')) throw new Problem('error.undo.choose')
-    show(passkeyStep(context, opened, { undo, keepsDevices: data.get('author') === 'holder' }))
-  }
-
+  const submit = (data) => show(passkeyStep(context, opened, { undo, keepsDevices: !wasThief(data) }))
   const reviewChanges = () => show(changesStep(context, opened, undo.name))
   return page(
     { title: t('undo.by'), lead: t('undo.by.lead', { change: changeSummary(undo, opened.evidence) }) },
     form(
       { text: t('continue'), beside: [button(t('recover.look'), reviewChanges, { kind: 'quiet' })] },
       submit,
-      choices({ legend: t('undo.by.legend'), name: 'author' }, options),
+      authorChoice(t('undo.by.thief.detail')),
     ),
   )
 }

@@ -7,15 +7,17 @@
 // - resumed: the holder has signed another change since the restore
 import { lostDestination } from '../model/loss.js'
 import { gatherEvidence } from '../model/recent.js'
-import { canRepair, repair } from '../model/repair.js'
-import { actions, button, isBusy, link } from '../ui/actions.js'
+import { canRepair, repair, undoneWithoutLockout } from '../model/repair.js'
+import { actions, button, form, isBusy, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { list, note, notice, page, paragraph, row, section } from '../ui/parts.js'
-import { proceed, redraw } from '../ui/router.js'
+import { navigate, proceed, redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { changeList, effectTexts } from './changes.js'
+import { hidePrivateFolders } from './move-private.js'
 import { revivedSheetNotice } from './sheet-warnings.js'
+import { authorChoice, remedyFor, wasThief } from './theft.js'
 
 /** @import { Change } from '../../../../registry/client/js/index.js' */
 /** @import { Loss } from '../model/loss.js' */
@@ -62,7 +64,7 @@ export default async function repairScreen({ session, host, signal }) {
 
   return page(
     { title: t('repair.title'), lead: t('repair.lead') },
-    theftAlarm(session, evidence),
+    theftAlarm(session, loss, evidence),
     // If this device can repeat the replacement, the repair does that.
     (loss.recovered || !canRepair(session, loss)) && revivedSheetNotice(session),
     loss.stored
@@ -76,16 +78,20 @@ export default async function repairScreen({ session, host, signal }) {
 /**
  * Warns of changes that the holder has not acknowledged, which may be a thief's.
  * @param {Session} session
+ * @param {Loss} loss
  * @param {Evidence} evidence
  */
-function theftAlarm({ news, device, loss }, evidence) {
+function theftAlarm(session, loss, evidence) {
+  const { news, device } = session
   if (news.length === 0) return undefined
+
+  const asksForAuthor = canRepair(session, loss) && undoneWithoutLockout(session, loss).length > 0
   return notice(
     'danger',
     h('h2', null, t('safety.news')),
     changeList(news, evidence, device.rotation.multikey),
-    paragraph(t('repair.theft')),
-    loss?.stored && !loss.resumed && paragraph(t('repair.replaces')),
+    !asksForAuthor && paragraph(t('repair.theft')),
+    loss.stored && !loss.resumed && paragraph(t('repair.replaces')),
   )
 }
 
@@ -116,12 +122,15 @@ function repairActions(session, loss) {
   const { head, refused } = session.passport
   const canSign = canRepair(session, loss)
 
-  /** @param {ShowProgress} showProgress */
-  async function sign(showProgress) {
+  /**
+   * @param {ShowProgress} showProgress
+   * @param {string} [remedy] the route that locks a thief out after the repair
+   */
+  async function sign(showProgress, remedy) {
     await session.askPasskey()
     showProgress(t('repair.signing'))
-    await repair(session, head)
-    await redraw()
+    await repair(session, head, hidePrivateFolders)
+    await (remedy ? navigate(remedy) : redraw())
   }
 
   async function giveUp() {
@@ -131,6 +140,18 @@ function repairActions(session, loss) {
 
     await session.giveUpLoss()
     await proceed()
+  }
+
+  const giveUpButton = !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' })
+
+  const suspect = undoneWithoutLockout(session, loss)
+  if (canSign && suspect.length > 0) {
+    const remedy = remedyFor(session, suspect)
+    return form(
+      { text: t('repair.sign'), beside: [giveUpButton] },
+      (data, showProgress) => sign(showProgress, wasThief(data) ? remedy : undefined),
+      authorChoice(t('repair.thenLockOut')),
+    )
   }
 
   // Signing the passport as it is would confirm a thief's changes, so the holder first says whether they are hers.
@@ -148,7 +169,7 @@ function repairActions(session, loss) {
       canSign && (mustCheck ? link(t('banner.news.link'), '#/safety') : signButton),
       (session.hasSheet || !canSign) &&
         link(t('repair.sheet'), '#/recover', { kind: sheetIsBest ? 'primary' : 'secondary' }),
-      !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' }),
+      giveUpButton,
     ),
   ]
 }

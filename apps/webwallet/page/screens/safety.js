@@ -17,17 +17,12 @@ import { noSheetNotice } from './add-sheet.js'
 import { changeList, evidenceOf } from './changes.js'
 import { sheetWarnings } from './sheet-warnings.js'
 import { localhostWarning } from './sign-in.js'
+import { hadSheet, remedyFor } from './theft.js'
 
 /** @import { Change } from '../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
-
-/**
- * Whether the holder has a sheet to recover with. One that was only just removed ("taken") still works.
- * @param {Session} session
- */
-const hadSheet = (session) => session.hasSheet || session.sheetTaken
 
 /** @param {Context} context */
 export default async function safetyScreen({ session, host, signal }) {
@@ -157,11 +152,6 @@ async function alarm(session, changes) {
 
   const isRemoved = session.state === 'removed'
 
-  // A recovery cannot lock out somebody who has signed with the sheet.
-  const sheetHasSigned = changes.some(({ signer }) => session.hasSheet && signer === passport.record.rotation[0])
-  let remedy = hadSheet(session) || isRemoved ? '#/recover' : '#/add-sheet'
-  if (sheetHasSigned) remedy = '#/replace-sheet'
-
   const acknowledge = async () => {
     const confirmed = await confirm({
       title: t('safety.mine.title'),
@@ -180,7 +170,7 @@ async function alarm(session, changes) {
     changeList(changes, evidence, session.device.rotation.multikey),
     paragraph(deadlineText),
     actions(
-      link(t('safety.notMine'), remedy, { kind: 'danger' }),
+      link(t('safety.notMine'), remedyFor(session, changes), { kind: 'danger' }),
       isRemoved ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge),
     ),
   )

@@ -147,6 +147,57 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   assert.equal((await passportAtHost(secondSheet.id)).record.rotation.length, 2)
 })
 
+test('a repair that undoes the change of a listed device asks whether it was a thief', async () => {
+  const cases = []
+  for (const author of ['thief', 'holder']) {
+    const phone = await newPhone()
+    const sheet = await createPassport(phone)
+    const laptop = (/** @type {string} */ command) => dcann(command, { wallet: `laptop-${author}` })
+    saveSheet(`laptop-${author}.txt`, sheet)
+    await laptop(`wallet recover --keep-keys --yes --undo none laptop-${author}.txt`)
+    await reopen(phone, '#/safety')
+    await press(phone, msg('safety.mine'))
+    await answerDialog(phone, msg('safety.mine'))
+    await waitForText(phone, msg('safety.fine'))
+    cases.push({ author, phone, sheet, laptop })
+  }
+
+  await backUp('xz')
+  for (const { phone, sheet } of cases) {
+    await addFolder(phone, 'Letters')
+    await passportAtHost(sheet.id)
+    await phone.page.goto('about:blank')
+  }
+  await restore('xz')
+
+  for (const { author, phone, sheet, laptop } of cases) {
+    await until('the host to miss the folder', async () => (await passportAtHost(sheet.id)).lost)
+    await dcann(`key new --out extra-${author}.pem`)
+    await laptop(`passport update --yes --proof-wait 0 --auth-key extra-${author}.pem`)
+
+    await reopen(phone)
+    await waitForScreen(phone, msg('repair.title'))
+    await press(phone, msg('repair.sign'))
+    await waitForError(phone, msg('error.undo.choose'))
+    await checkScreen(phone.page, 'repair-author')
+    await phone.page.getByLabel(msg(`undo.by.${author}`)).check()
+    await press(phone, msg('repair.sign'))
+
+    if (author === 'thief') {
+      await waitForScreen(phone, msg('recover.title'))
+      await typeSheetAndKeepChanges(phone, sheet, msg('passkey.title'))
+      await press(phone, msg('passkey.create'))
+      await waitForScreen(phone, msg('review.none'))
+      await assert.rejects(laptop('vault ls letters'), /no longer|not .*key/)
+    } else {
+      await waitForScreen(phone, msg('repair.done'))
+      await until('the laptop to read', () => laptop('vault ls letters').then(() => true))
+    }
+    const { record } = await passportAtHost(sheet.id)
+    assert.equal(record.rotation.length, author === 'thief' ? 2 : 3)
+  }
+})
+
 test('a replacement of the sheet is repeated after a restore, and a recovery keeps the old sheet', async () => {
   const phone = await newPhone()
   const tablet = await newPhone()

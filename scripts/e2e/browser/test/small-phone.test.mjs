@@ -45,9 +45,11 @@ test("the shop's retention and the buttons fit a small phone, in each language",
   const phone = await newPhone({ viewport })
   await phone.page.goto(`${testbed.shop.url}/ask`)
   await assertConsentFits(phone)
+  await phone.page.setViewportSize({ width: 360, height: 640 })
   const open = await phone.page.getByRole('button', { name: msg('welcome.open') }).boundingBox()
   const bar = await phone.page.locator('.decision').boundingBox()
   assert.ok(open.y + open.height <= bar.y, 'the buttons cover the way to an existing passport')
+  await phone.page.setViewportSize(viewport)
 
   await createPassport(phone)
   await assertConsentFits(phone)

@@ -52,8 +52,9 @@ test(
     const page = new URL('../../../../apps/webwallet/page/', import.meta.url)
     const scripts = readdirSync(page, { recursive: true }).filter((name) => name.endsWith('.js'))
     const matching = (pattern) => scripts.filter((name) => pattern.test(readFileSync(new URL(name, page), 'utf8')))
-    // A repair only signs the passport that a registry has lost. The journeys of restore.test.mjs have its thief.
+    // The repair needs a restored registry, so its rows are in restore.test.mjs.
     assert.deepEqual(matching(/\brecover\(/), ['model/recovery.js', 'model/repair.js'])
+    assert.deepEqual(matching(/\brepair\(/), ['model/repair.js', 'screens/repair.js'])
     assert.deepEqual(matching(/\bopenSheet\(/), ['model/recovery.js', 'screens/recover.js'])
 
     const undoing = routes.filter(({ load }) => String(load).includes('/recover.js'))
@@ -106,11 +107,11 @@ for (const [name, { route, theft, start, link }] of Object.entries(ways)) {
       await checkNewSheet(phone)
       await createOnlyPasskey(phone)
       await waitForScreen(phone, msg('replace.done'))
-      await visit(phone, '#/review', msg('review.none'))
+      await press(phone, msg('continue'))
     } else {
       await press(phone, msg('passkey.create'))
-      await waitForScreen(phone, msg('review.none'))
     }
+    await waitForScreen(phone, msg('review.none'))
 
     await visit(phone, '#/data', msg('tab.data'))
     if (theft === closePassport) {
