@@ -143,6 +143,10 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		o, err := s.cluster.Overview(r.Context())
 		n.addLogStatus(&o, s)
 		o.Country = string(n.Country())
+		if p := s.store.Policy(); p != nil {
+			o.PolicyVersion = p.Version
+			o.AccreditationKeys = p.Accreditation
+		}
 		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
 		o.Survival = n.faultTolerance(r.Context(), s, o) // needs the certificates from the profiles
 		n.respond(w, r, o, err)

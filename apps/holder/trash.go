@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -76,7 +77,7 @@ func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []Deleted, 
 	return list, err
 }
 
-// DeleteFile deletes a file of a strand. It first prints a warning if the vault cannot restore deleted files.
+// DeleteFile deletes a file of a strand. It asks first if the vault cannot restore deleted files.
 func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	d, err := tr.record.strand(name)
 	if err != nil {
@@ -88,7 +89,10 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	}
 
 	if keepsNoDeleted(here.Session) {
-		tr.device.say("WARNING: %s keeps no deleted files, so %s/%s cannot be brought back", here.vault, name, file)
+		what := fmt.Sprintf("%s keeps no deleted files, so %s/%s cannot be brought back.", here.vault, name, file)
+		if err := tr.device.agree([]string{what}, "Do you want that?"); err != nil {
+			return err
+		}
 	}
 	if err := here.Delete(ctx, here.path, file); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/apps/holder/lifecycle"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -135,6 +136,11 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	if err != nil {
 		return Strand{}, err
 	}
+	edited := d.Strand
+	edit(&edited)
+	if err := vs.confirmClasses(ctx, d.Strand, edited.Class); err != nil {
+		return Strand{}, err
+	}
 
 	list, err := vs.update(ctx, func() (_ []registry.Strand, err error) {
 		if d, err = vs.record.strand(name); err != nil {
@@ -155,6 +161,30 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 		}
 	}
 	return list[0], err
+}
+
+// confirmClasses asks before a strand gets classes that one of its grants does not cover.
+func (vs *Vaults) confirmClasses(ctx context.Context, strand registry.Strand, class []string) error {
+	if slices.Equal(strand.Class, class) {
+		return nil
+	}
+	grants, err := vs.grants.at(ctx, strand.Provider)
+	if err != nil {
+		return err
+	}
+
+	var lines []string
+	for _, g := range grants {
+		works := g.names(strand) && !lifecycle.Final(g.Status) && g.grant.Covers(strand.Class)
+		if works && !g.grant.Covers(class) {
+			lines = append(lines, fmt.Sprintf("Grant %s to %s does not cover the new classes, so it will give no access to %s.",
+				g.Name, g.Company, strand.ID))
+		}
+	}
+	if lines == nil {
+		return nil
+	}
+	return vs.device.agree(lines, "Do you want that?")
 }
 
 // setStrands adds or replaces the given strands with update. It fails if another device has changed one of them in the

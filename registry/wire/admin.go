@@ -1,6 +1,10 @@
 package wire
 
-import "time"
+import (
+	"time"
+
+	"github.com/dcann/dcann/registry/jws"
+)
 
 // The paths of the admin API. A node serves them at a separate address.
 const (
@@ -84,6 +88,10 @@ type Overview struct {
 
 	// Country is the registry's country.
 	Country string `json:"country,omitempty"`
+
+	// PolicyVersion and AccreditationKeys are those of the policy in force on the queried node.
+	PolicyVersion     uint64         `json:"policyVersion,omitzero"`
+	AccreditationKeys []jws.Multikey `json:"accreditationKeys,omitempty"`
 
 	Survival *Survival `json:"survival,omitempty"`
 }

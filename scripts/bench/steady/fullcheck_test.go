@@ -85,5 +85,5 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 	rogue.Must(0, node.SubmitAll(1, func(int) []byte { return change(size - 1) }))
 
 	rogue.Must(0, os.WriteFile(node.Path("ids"), []byte(strings.Join(ids, "\n")+"\n"), 0o600))
-	rogue.Must(node.Command("prove", "--wallet", node.Path("wallet"), "--retry", "1m", ids[size-1]))
+	rogue.Must(node.Command("prove", "--retry", "1m", ids[size-1]))
 }

@@ -223,7 +223,7 @@ func (f *lifetime) config(i int) string {
 func (f *lifetime) submitPolicy(format string, args ...any) {
 	f.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out policy.jwt %s",
 		f.first.nodes[0].url(), f.cluster, fmt.Sprintf(format, args...))
-	f.dcann("policy submit --retry 3m %s policy.jwt", f.config(0))
+	f.dcann("policy submit --yes --retry 3m %s policy.jwt", f.config(0))
 	f.must(os.Remove(f.path("policy.jwt")))
 }
 

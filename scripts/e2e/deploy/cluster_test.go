@@ -62,7 +62,7 @@ func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
 	for _, node := range nodes {
 		node.Stop(os.Kill)
 	}
-	dcann("cluster recover --config D/n3/node.yaml")
+	dcann("cluster recover --yes --config D/n3/node.yaml")
 	recovered := serve("n3")
 	dcann("cluster update-config --config D/n3/node.yaml --retry 2m")
 	recovered.Stop(os.Interrupt)

@@ -52,7 +52,7 @@ func TestJoinAndRemovalLogNoWarning(t *testing.T) {
 	awaitLog(s, "xa/n1", `level=INFO msg="member joined" component=cluster member=n4 address=`+address)
 
 	removed := s.Running["xa/n1"]
-	s.Run("cluster remove --config xa/n2/node.yaml n1")
+	s.Run("cluster remove --yes --config xa/n2/node.yaml n1")
 	awaitLog(s, "xa/n1", `level=INFO msg="node removed" component=cluster member=n1`)
 	s.StopServer("xa/n1", syscall.SIGTERM)
 	s.Run("cluster check --config xa/n2/node.yaml")

@@ -142,7 +142,7 @@ func TestAuditorQuorumSurvivesRestartsAndBreakIn(t *testing.T) {
 
 	c.lose("n3")
 	c.expectNewProof()
-	s.Run("cluster remove --config xa/n1/node.yaml n3")
+	s.Run("cluster remove --yes --config xa/n1/node.yaml n3")
 	c.replaceCheckpointKey("--remove-auditor auditor.n3.example")
 	c.expectNewProof()
 
@@ -188,7 +188,7 @@ func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
 	c.lose("n2")
 	c.lose("n3")
 	s.StopServer("xa/n1", syscall.SIGTERM)
-	s.Run("cluster recover --config xa/n1/node.yaml")
+	s.Run("cluster recover --yes --config xa/n1/node.yaml")
 	s.Serve("xa/n1")
 	s.Run("health %s", c.nodes[0])
 

@@ -94,7 +94,7 @@ func procedurePromotion(t *testing.T) {
 	g.end()
 
 	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
-	d.mustRun(dcannOn("n1", "cluster remove n3"))
+	d.mustRun(dcannOn("n1", "cluster remove --yes n3"))
 	d.kill("n2")
 	w.awaitMore(5)
 	d.expectRecords(w.end(), "n1", "r1")

@@ -33,6 +33,15 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	return p.Session.Ask(ctx, question)
 }
 
+// Require is Confirm for a question that the command cannot go on without. After a no, the error is walletdir.ErrDeclined.
+func (p *Prompt) Require(ctx context.Context, lines []string, question string) error {
+	yes, err := p.Confirm(ctx, lines, question)
+	if err == nil && !yes {
+		return walletdir.ErrDeclined
+	}
+	return err
+}
+
 // ConfirmLoss asks whether to accept the loss that the caller has described. Without a terminal or --yes, that is a usage error,
 // which says that nothing was done, or signed. After a no, the error is walletdir.ErrDeclined.
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {

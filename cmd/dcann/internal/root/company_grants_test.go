@@ -98,7 +98,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		second.intercept(nil) // back to normal service
 
 		// The shop gives the grant up, and can still fetch its receipts.
-		shop.mustRun(d.fetchArgs("give-up", file)...)
+		shop.mustRun(d.fetchArgs("give-up", file, "--yes")...)
 		shop.expectExit(program.ExitRefused, "revoked", d.fetchArgs("get", file, "2026.json")...)
 		var events []string
 		for line := range strings.Lines(shop.mustRun(d.fetchArgs("receipts", "-o", "json", file)...)) {

@@ -93,7 +93,7 @@ var writers = []writer{
 	followsGrant("fetch append $out $trust"),
 	followsGrant("fetch successor $out $successor $vault"),
 	followsGrant("token $out"),
-	followsGrant("fetch give-up $out"), // the last, since it ends the grant
+	followsGrant("fetch give-up --yes $out"), // the last, since it ends the grant
 	{line: watchAlice + " $bob", setup: watchAlice, server: "registry", replaces: true, preserves: keepsAnswer},
 	{line: benchFill + "70", setup: benchFill + "2", server: "registry", replaces: true, preserves: keepsLines}, // grows past a disk block
 	{line: "key new --out $out"},

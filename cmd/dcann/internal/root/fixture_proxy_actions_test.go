@@ -274,7 +274,7 @@ var companyActions = actionTable{
 	"fetch give-up": func(f *proxyFixture) action {
 		c := f.anyCustomer()
 		name, file := c.grantToShop()
-		return f.orgAdmin.action(f.fetchArgs("give-up", file)...).verifiedBy(c.hasEnded(name))
+		return f.orgAdmin.action(f.fetchArgs("give-up", file, "--yes")...).verifiedBy(c.hasEnded(name))
 	},
 	"fetch successor": func(f *proxyFixture) action {
 		c := f.anyCustomer()
@@ -417,14 +417,14 @@ var providerActions = actionTable{
 		c := f.anyCustomer()
 		name := f.uniqueName()
 		f.runAsProvider("place", "add", c.id, name, "accounts/"+name)
-		return f.providerAction("place", "remove", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool {
+		return f.providerAction("place", "remove", "--yes", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool {
 			return c.place(f.first, name).Path == ""
 		})
 	},
 	"gate file remove": func(f *proxyFixture) action {
 		c := f.anyCustomer()
 		c.upload("purchases/old", "socks")
-		return f.providerAction("file", "remove", c.place(f.first, "purchases").Path+"/old").orAlreadyDone("no such file").
+		return f.providerAction("file", "remove", "--yes", c.place(f.first, "purchases").Path+"/old").orAlreadyDone("no such file").
 			verifiedBy(func() bool { return c.content("old") == "" })
 	},
 	"gate backup": func(f *proxyFixture) action {

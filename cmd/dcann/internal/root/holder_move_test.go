@@ -48,7 +48,11 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 		root := d.useWebDAVUpstream(first)
 		p, _ := d.addHolder(first)
 		p.upload("purchases/a", "a")
-		p.expectExit(program.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
+		put := []string{"vault", "put", "purchases/a", p.writeFile("other", "other")}
+		p.expectExit(program.ExitUsage, "overwrites 1 file, starting with purchases/a", put...)
+		p.mustRun(append(put, "--yes")...)
+		p.expectExit(program.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases/a")
+		p.expectExit(program.ExitOK, "keeps no deleted files", "vault", "rm", "--yes", "purchases/a")
 		p.expectExit(program.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
 		p.expectExit(program.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
 

@@ -152,7 +152,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	h.expectExit(program.ExitUsage, "never written over", prepare...)
 	h.expectExit(program.ExitUsage, "is not signed", "submit", change)
 	sign := func(key, file string, more ...string) []string {
-		return h.onNewDevice(append([]string{"sign", "--yes", "--registry", "http://127.0.0.1:1", "--key", h.file(key), file}, more...)...)
+		return h.onNewDevice(append([]string{"sign", "--yes", "--key", h.file(key), file}, more...)...)
 	}
 	h.expectExit(program.ExitRefused, "expected one stronger", sign("phone", change)...)
 

@@ -55,7 +55,7 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 
 		p.expectStdoutContains("Corner Shop", "grant", "renew", "--yes", string(g.name))
 		phone.expectStdoutContains("Corner Shop", "grant", "list")
-		p.expectExit(program.ExitOK, "does not cover the strand", "strand", "edit", "purchases", "--class", "Health")
+		p.expectExit(program.ExitOK, "does not cover the strand", "strand", "edit", "--yes", "purchases", "--class", "Health")
 		if n := lookups.Load(); n != 0 {
 			t.Errorf("the shop was looked up %d times: expected 0", n)
 		}

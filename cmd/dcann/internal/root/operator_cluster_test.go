@@ -88,22 +88,22 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 		code   int
 		calls  int
 	}{
-		{name: "retry succeeds", args: []string{"cluster", "remove", "n3", "--retry", "1m"}, code: program.ExitOK, calls: 2},
+		{name: "retry succeeds", args: []string{"cluster", "remove", "--yes", "n3", "--retry", "1m"}, code: program.ExitOK, calls: 2},
 		{
 			name:   "first attempt took effect",
-			args:   []string{"cluster", "remove", "n3", "--retry", "1m"},
+			args:   []string{"cluster", "remove", "--yes", "n3", "--retry", "1m"},
 			second: registry.NotFound,
 			code:   program.ExitOK,
 			calls:  2,
 		},
 		{
 			name:   "retry is refused",
-			args:   []string{"cluster", "remove", "n3", "--retry", "1m"},
+			args:   []string{"cluster", "remove", "--yes", "n3", "--retry", "1m"},
 			second: registry.Conflict,
 			code:   program.ExitRefused,
 			calls:  2,
 		},
-		{name: "without --retry", args: []string{"cluster", "remove", "n3"}, code: program.ExitUnavailable, calls: 1},
+		{name: "without --retry", args: []string{"cluster", "remove", "--yes", "n3"}, code: program.ExitUnavailable, calls: 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -34,7 +34,7 @@ func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
 			return "http://" + address + "/zone"
 		}
 		hasDecision := func(url string) bool {
-			return strings.Contains(e.runLine("zone verify --wallet %s --zone %s", t.TempDir(), url), "second")
+			return strings.Contains(e.runLine("zone verify --zone %s", url), "second")
 		}
 		if !hasDecision(keep("early")) {
 			t.Error("the keeper is ready with an older zone than the node serves")

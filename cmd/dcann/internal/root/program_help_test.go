@@ -116,7 +116,6 @@ func TestHelpShowsOnlyGlobalFlagsThatCommandReads(t *testing.T) {
 			t.Errorf("dcann %s: expected --%s and no --%s in%s", c.command, c.shown, c.hidden, global)
 		}
 	}
-	helpOf(t, "version", "--registry", "https://registry.example", "--outbox", "unused") // it still accepts them
 }
 
 // help.Install makes list/ls and remove/rm aliases of each other, unless the group already has both commands.

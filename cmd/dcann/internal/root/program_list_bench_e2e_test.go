@@ -48,7 +48,7 @@ func BenchmarkAcceptList(b *testing.B) {
 
 	list := l.table(b.N, customers)
 	_, byName, _ := l.run("strand", "accept", "--any-path", "--key", "sign.pem", "--id", "shop", list, "--out", "accepted.txt")
-	_, byDigest, _ := l.run("strand", "withdraw", "--key", "sign.pem", "--provider", string(l.provider), list,
+	_, byDigest, _ := l.run("strand", "withdraw", "--yes", "--key", "sign.pem", "--provider", string(l.provider), list,
 		"--out", "withdrawn.txt")
 
 	b.ReportMetric(0, "ns/op")

@@ -88,7 +88,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	watch := []string{"watch", "--until-now", list}
 	p.expectResult(program.ExitOK, "", watch...)
 	p.mustRun("org", "update", "--yes", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
-	p.mustRun("strand", "withdraw", "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("closed.txt", bob))
+	p.mustRun("strand", "withdraw", "--yes", "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("closed.txt", bob))
 	p.expectResult(program.ExitUnavailable, "", append(watch, "--registry", "http://127.0.0.1:1")...)
 	p.expectResult(program.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
 		"TIME  %s  strand shop: https://a.example/grant/ -> withheld (withdrawn)", ann, bob), watch...)
@@ -188,10 +188,10 @@ func TestGateProviderCommands(t *testing.T) {
 	f.expectGate(program.ExitRefused, "never had a folder", "block", string(f.shop))
 
 	// The provider removes the file, and then the whole place.
-	f.expectGate(program.ExitOK, "removed", "file", "remove", f.path+"/a.txt")
+	f.expectGate(program.ExitOK, "removed", "file", "remove", "--yes", f.path+"/a.txt")
 	c.expectShopRead(name, vault.NotFound)
-	f.expectGate(program.ExitRefused, "no such file", "file", "remove", f.path+"/a.txt")
-	f.expectGate(program.ExitOK, "removed", "place", "remove", f.path)
+	f.expectGate(program.ExitRefused, "no such file", "file", "remove", "--yes", f.path+"/a.txt")
+	f.expectGate(program.ExitOK, "removed", "place", "remove", "--yes", f.path)
 	c.expectShopRead(name, grant.Revoked)
 
 	// An account may have the name of a route for monitoring.

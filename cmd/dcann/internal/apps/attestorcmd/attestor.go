@@ -71,6 +71,10 @@ the customer has two linked passports until then.`,
 		Args:        cli.Exactly("ACCOUNT|PASSPORT"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}, func(ctx context.Context, o *server.Operator, args []string) error {
+		if err := cli.ConfirmLoss(ctx, a, "after this, the account can be linked to a second passport while the first link is valid"); err != nil {
+			return err
+		}
+
 		var links []attestor.Link
 		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), &links); err != nil {
 			return err

@@ -132,7 +132,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
 	return serving.Operating(Kind, a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
 		var asked bool
-		if a.Interactive() && !a.Yes {
+		if (&cli.Prompt{Session: a}).Asks() {
 			if asked, err = askIfFew(ctx, a, o); err != nil {
 				return err
 			}

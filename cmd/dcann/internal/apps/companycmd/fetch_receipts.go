@@ -110,6 +110,9 @@ in their receipts.`,
 
 func runFetchGiveUp(ctx context.Context, opts *grantOptions) error {
 	return opts.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
+		if err := cli.ConfirmLoss(ctx, opts.session, "this ends the grant permanently: only %s can give a new one", g.Iss); err != nil {
+			return err
+		}
 		r, err := c.GiveUp(ctx, g)
 		if err != nil {
 			return err

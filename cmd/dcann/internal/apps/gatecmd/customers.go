@@ -260,24 +260,17 @@ current usage deletes nothing, but blocks new files until usage is below it.`,
 	})
 }
 
-// confirmFlag adds --yes, and returns a function that asks before something is destroyed.
-func confirmFlag(a *program.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
-	prompt := &cli.Prompt{Session: a}
-	return func(ctx context.Context, of gate.Customer, question string) error {
-		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
-		if of.Status == "" {
-			lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files may remain (%d found so far)", of.Passport, of.Files)}
-		}
-		if of.Places > 0 && of.Files == 0 {
-			lines = append(lines, "files at an upstream are not counted")
-		}
-
-		yes, err := prompt.Confirm(ctx, lines, question)
-		if err == nil && !yes {
-			return errors.New("nothing was changed")
-		}
-		return err
+// confirmDeletion asks before a customer's data is destroyed.
+func confirmDeletion(ctx context.Context, a *program.Session, of gate.Customer, question string) error {
+	lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
+	if of.Status == "" {
+		lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files may remain (%d found so far)", of.Passport, of.Files)}
 	}
+	if of.Places > 0 && of.Files == 0 {
+		lines = append(lines, "files at an upstream are not counted")
+	}
+
+	return (&cli.Prompt{Session: a}).Require(ctx, lines, question)
 }
 
 func newPurgeCommand(a *program.Session) *cobra.Command {
@@ -293,13 +286,12 @@ Verify independently that the request comes from the customer. Wallets cannot pu
 with the device could then destroy data permanently.`,
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
-	confirm := confirmFlag(a, c)
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var before, after gate.Customer
 		if err := o.call(ctx, pathCustomer, call{Passport: id}, &before); err != nil {
 			return err
 		}
-		if err := confirm(ctx, before, "Remove the deleted versions for good?"); err != nil {
+		if err := confirmDeletion(ctx, a, before, "Remove the deleted versions for good?"); err != nil {
 			return err
 		}
 		if err := o.longCall(ctx, pathPurge, call{Passport: id}, &after); err != nil {

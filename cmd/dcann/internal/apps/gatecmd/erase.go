@@ -39,7 +39,6 @@ rerun.`,
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
-	confirm := confirmFlag(a, c)
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var found []gate.Customer
 		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
@@ -53,7 +52,7 @@ rerun.`,
 			}
 		}
 		if len(found) > 0 {
-			if err := confirm(ctx, found[0], "Erase this customer for good?"); err != nil {
+			if err := confirmDeletion(ctx, a, found[0], "Erase this customer for good?"); err != nil {
 				return err
 			}
 		}

@@ -2,7 +2,6 @@ package gatecmd
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -32,12 +31,8 @@ on one of the gates that share --store. It is safe to rerun.`,
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		lines := []string{"this gate will delete the files that its own store no longer needs, even if the original still needs them"}
-		yes, err := prompt.Confirm(ctx, lines, "Does it replace the original for good?")
-		if err != nil {
+		if err := prompt.Require(ctx, lines, "Does it replace the original for good?"); err != nil {
 			return err
-		}
-		if !yes {
-			return errors.New("nothing was changed")
 		}
 
 		if err := o.longCall(ctx, pathPromote, call{}, new(call)); err != nil {

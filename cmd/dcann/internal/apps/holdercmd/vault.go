@@ -176,7 +176,7 @@ deletes all its files, and removes it from your passport. dcann vault undelete c
 for four days, but not the grants.
 
 A vault that stores its files on an upstream server does not keep deleted files. In that case, the
-command warns you first.`,
+command also prompts for a single file.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
 		Args:        cli.Exactly("STRAND[/NAME]"),

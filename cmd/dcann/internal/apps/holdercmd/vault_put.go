@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -37,7 +38,8 @@ func newVaultPutCommand(s *program.Session) *cobra.Command {
 		Long: `Uploads files and folders to a strand, or to a folder in it with a trailing slash. They keep their
 names; FOLDER/. uploads only the folder's contents. With STRAND/NAME, a single file or folder is
 stored under that name; - reads standard input. An existing file is overwritten, and can be
-undeleted for four days, unless the vault stores its files on an upstream server.
+undeleted for four days. A vault on an upstream server keeps no old versions, so there the command
+asks first, unless you add --replace.
 
 A monthly file of records, such as transaction/2026-02.bank.ndjson, is not replaced by one that lacks
 some of its records, unless you add --replace. The command never merges files.
@@ -62,7 +64,7 @@ requests, the command waits up to the same limit, which --retry can extend.`,
 		},
 	}
 	opts.AddFlags(s, c)
-	c.Flags().BoolVar(&opts.replace, "replace", false, "replace a monthly file of records even if that deletes records")
+	c.Flags().BoolVar(&opts.replace, "replace", false, "replace files even if that deletes records, or the only copy")
 	return c
 }
 
@@ -79,6 +81,9 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 		return err
 	}
 	if err := u.list(ctx); err != nil {
+		return err
+	}
+	if err := u.confirmOverwriting(ctx); err != nil {
 		return err
 	}
 
@@ -185,7 +190,8 @@ func (u *uploads) add(t *transfer) error {
 // list notes what the vault has under the names of the files in folders. A file that she names is never skipped: storing
 // it again mends damage that the vault has not noticed.
 func (u *uploads) list(ctx context.Context) error {
-	if !slices.ContainsFunc(u.files, func(t *transfer) bool { return !t.named }) {
+	inFolders := slices.DeleteFunc(slices.Clone(u.files), func(t *transfer) bool { return t.named })
+	if len(inFolders) == 0 {
 		return nil
 	}
 	if !u.vault.Gate.Has(vault.FeatureDigests) {
@@ -193,16 +199,23 @@ func (u *uploads) list(ctx context.Context) error {
 		return nil
 	}
 
+	stored, err := u.stored(ctx, inFolders)
+	for t, item := range stored {
+		t.there = item
+	}
+	return err
+}
+
+// stored returns the files of the vault that these uploads would replace.
+func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]vault.Item, error) {
 	listed := map[string]bool{}
 	there := map[string]vault.Item{}
-	for _, t := range u.files {
-		if t.named {
-			continue
-		}
+	stored := map[*transfer]vault.Item{}
+	for _, t := range files {
 		if folder, _ := path.Split(t.Name); !listed[folder] {
 			items, err := u.vault.List(ctx, u.place, folder)
 			if err != nil && !ofOneFile(err) {
-				return err
+				return nil, err
 			}
 			for _, item := range items {
 				there[folder+item.Name] = item
@@ -210,13 +223,30 @@ func (u *uploads) list(ctx context.Context) error {
 			listed[folder] = true
 		}
 
-		var exact bool
-		t.there, exact = there[t.Name]
-		if !exact {
-			t.there = there[norm.NFC.String(t.Name)]
+		item, found := there[t.Name]
+		if !found {
+			item, found = there[norm.NFC.String(t.Name)]
+		}
+		if found {
+			stored[t] = item
 		}
 	}
-	return nil
+	return stored, nil
+}
+
+// confirmOverwriting asks before files are replaced at a vault that keeps no old versions.
+func (u *uploads) confirmOverwriting(ctx context.Context) error {
+	if u.replace || u.session.Yes || u.vault.Gate.Has(vault.FeatureDeleted) {
+		return nil
+	}
+	stored, err := u.stored(ctx, u.files)
+	if err != nil || len(stored) == 0 {
+		return err
+	}
+
+	first := u.files[slices.IndexFunc(u.files, func(t *transfer) bool { return stored[t].Name != "" })]
+	return cli.ConfirmLoss(ctx, u.session, "this overwrites %s, starting with %s/%s. The vault keeps no old versions",
+		render.Counted(len(stored), "file", "files"), u.strand, first.Name)
 }
 
 func (u *uploads) put(ctx context.Context, t *transfer) (err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
@@ -105,13 +107,17 @@ func newClusterRemoveCommand(a *program.Session) *cobra.Command {
 voters. You can stop the node before or after. To add it back, start it and run dcann cluster join.
 
 You do not need to remove a node for a short outage. Remove a voter that will not return, because
-it counts towards the quorum until you do.`,
+it counts towards the quorum until you do. The command asks before it removes a healthy voter.`,
 		Example:     `  dcann cluster remove --config D/n1/node.yaml n3`,
 		Args:        cli.Exactly("NAME"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			address, err := node.address(a, c)
 			if err != nil {
+				return err
+			}
+
+			if err := confirmRemoval(c.Context(), dial(a, address, a.Timeout), args[0]); err != nil {
 				return err
 			}
 
@@ -127,6 +133,27 @@ it counts towards the quorum until you do.`,
 	}
 	node.add(c)
 	return c
+}
+
+// confirmRemoval asks before the cluster loses a voter that works.
+func confirmRemoval(ctx context.Context, op *admin, name string) error {
+	if op.app.Yes {
+		return nil
+	}
+	var o wire.Overview
+	if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+		return err
+	}
+
+	voters := slices.DeleteFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Voter })
+	works := func(n wire.NodeStatus) bool {
+		return n.Name == name && (n.Healthy || o.Leader == "" && n.Unreachable == "") // only a leader calls a member healthy
+	}
+	if len(voters) < 2 || !slices.ContainsFunc(voters, works) { // the node refuses to remove the last voter
+		return nil
+	}
+	return cli.ConfirmLoss(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",
+		name, render.Counted(len(voters)-1, "voter", "voters"))
 }
 
 func newClusterTransferCommand(a *program.Session) *cobra.Command {

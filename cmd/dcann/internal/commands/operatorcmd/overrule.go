@@ -37,13 +37,17 @@ a drill's or forged, give the word "backups" as WITNESS.`,
 			if err != nil {
 				return err
 			}
+			if err := cli.ConfirmLoss(c.Context(), a, "if any node's files were rolled back, the next checkpoint forks the log, "+
+				"and clients reject it permanently"); err != nil {
+				return err
+			}
+
 			q := wire.Overrule{Witness: args[0]}
 			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodPost, wire.PathOverrule, q, nil); err != nil {
 				return err
 			}
-			a.Say("the objection of witness %s is overruled, and no longer stops the signing of checkpoints",
-				program.Visible(q.Witness))
-			return nil
+			return a.Did(map[string]string{"overruled": q.Witness},
+				"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", program.Visible(q.Witness))
 		},
 	}
 	node.add(c)

@@ -244,6 +244,9 @@ revoke, raise an epoch or sign a policy.`,
 			return err
 		}
 		sayRestrictions(a, &who.Policy, &p)
+		for _, dropped := range droppedKeys(who.Policy.Accreditation, &p) {
+			a.Say("WARNING: this policy drops the accreditation key %s", dropped)
+		}
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
 	cli.Required(c, "key", "out")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +19,13 @@ import (
 type recoverOptions struct {
 	config               string
 	force, ignoreBackups bool
+}
+
+// recovered is the result of dcann cluster recover.
+type recovered struct {
+	Node    string   `json:"node"`
+	Last    uint64   `json:"last"` // index in the Raft log
+	Removed []string `json:"removed"`
 }
 
 func newClusterRecoverCommand(a *program.Session) *cobra.Command {
@@ -71,14 +79,17 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 		return err
 	}
 
-	options := node.RecoverOptions{Force: o.force}
-	if !o.ignoreBackups {
-		options.Check = func(survivor node.Survivor) error {
-			return compareWithBackups(ctx, a, settings, config.Name, survivor)
+	check := func(survivor node.Survivor) error {
+		if !o.ignoreBackups {
+			if err := compareWithBackups(ctx, a, settings, config.Name, survivor); err != nil {
+				return err
+			}
 		}
+		return cli.ConfirmLoss(ctx, a, "node %s becomes the only member. Writes that only the other nodes have are lost, "+
+			"and the log gets a new name, which all clients must learn", config.Name)
 	}
 
-	done, err := node.Recover(ctx, config, options)
+	done, err := node.Recover(ctx, config, node.RecoverOptions{Force: o.force, Check: check})
 	if errors.Is(err, registry.Conflict) {
 		return fmt.Errorf("%w; add --force to continue anyway", err)
 	}
@@ -96,7 +107,7 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 		config.Name, without, done.Last)
 	a.Say("the registry will sign its log under a new origin (log name)")
 	a.Say(newLogAdvice)
-	return nil
+	return a.Show(recovered{config.Name, done.Last, done.Without}, func(io.Writer) {})
 }
 
 // newLogAdvice says how to get clients to accept the log that a restore or a recovery begins.

@@ -49,6 +49,7 @@ func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
 		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
 		Short: "declare that you no longer host a strand, as its provider",
 		Long: `Withdraws a provider's acceptance of a strand, which then does not resolve until accepted again.
+For several passports or a list, the command asks first.
 
 ` + acceptListHelp,
 		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/table"
@@ -54,14 +55,16 @@ type accepting struct {
 	unchanged atomic.Int64 // rows
 }
 
+// namesOne reports whether the arguments are a single passport.
+func (o *acceptOptions) namesOne() bool { return len(o.args) == 1 && !lists.IsList(o.args[0]) }
+
 // checkListFlags refuses the flags that do not fit a list.
 func (o *acceptOptions) checkListFlags() error {
-	single := len(o.args) == 1 && !lists.IsList(o.args[0])
 	switch {
 	case o.Digest != "" || o.ID != "" && o.strandColumn != "":
 		return program.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
 			"--strand works only with a single passport")
-	case o.hasPath && !single:
+	case o.hasPath && !o.namesOne():
 		return program.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
 	case o.hasPathColumn && o.pathColumn == "":
 		return program.Usagef("--path-column is empty: name the column with the paths that you gave out")
@@ -103,6 +106,12 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 			return err
 		}
 		if _, err := s.keyID(ctx, s.provider); err != nil { // a wrong key would fail in every row
+			return err
+		}
+	}
+
+	if !opts.accepted && !opts.namesOne() {
+		if err := cli.ConfirmLoss(ctx, session, "after this, the strands of all listed passports no longer lead to your vault"); err != nil {
 			return err
 		}
 	}
