@@ -192,7 +192,8 @@ type report struct {
 
 // dcann runs a command against the server. Any goroutine may call it.
 func (s *server) dcann(t *testing.T, args ...string) (r report) {
-	cmd := exec.Command(proc.Binary(t), append([]string{"--registry", s.url, "-o", "json"}, args...)...)
+	cmd := exec.Command(proc.Binary(t), append([]string{"-o", "json"}, args...)...)
+	cmd.Env = append(cmd.Environ(), "DCANN_REGISTRY="+s.url)
 	cmd.Dir = s.dir
 	out, err := proc.Check(t.Context(), cmd)
 	if err == nil && args[0] == "bench" {

@@ -51,7 +51,7 @@ func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 	flags.BoolVar(&s.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
 	flags.StringVarP(&s.Output, "output", "o", "text", "output format: text, json, or csv where supported (DCANN_OUTPUT)")
 	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "timeout for each request (DCANN_TIMEOUT)")
-	flags.DurationVar(&s.Retry, "retry", 0, "how long to retry while the registry or a bucket is unavailable (DCANN_RETRY)")
+	flags.DurationVar(&s.Retry, "retry", 0, "how long to retry while a server or a bucket is unavailable (DCANN_RETRY)")
 	flags.StringVar((*string)(&s.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
 	flags.StringVar(&s.OutboxDir, "outbox", "", "directory for signed requests that are awaiting a response (DCANN_OUTBOX; default: next to the key)")
 	flags.StringVar(&s.TrustFile, "trust", "", "trust `file` with the keys that must sign a proof (DCANN_TRUST; default: trust.txt in your wallet directory)")

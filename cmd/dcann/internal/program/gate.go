@@ -31,6 +31,9 @@ func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
 		next = n.Transport
 	}
 	t, err := next()
+	if n.session.Typed("retry") { // DCANN_RETRY must not let one lost vault hold up every command
+		t = n.Retrying(t)
+	}
 	return gateTransport{t, n}, err
 }
 

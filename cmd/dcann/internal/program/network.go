@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -27,8 +28,9 @@ type Network struct {
 	tls     *pemfile.Watched[*tls.Config] // the result of TLS; nil before its first call
 	refused atomic.Bool
 
-	mu     sync.Mutex
-	shared *sharedTransports // nil before the first use
+	mu      sync.Mutex
+	shared  *sharedTransports    // nil before the first use
+	windows *retrywindow.Windows // the same
 
 	life       context.Context // of the work that Go starts
 	end        context.CancelFunc

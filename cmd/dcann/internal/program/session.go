@@ -102,6 +102,16 @@ func (s *Session) Typed(flag string) (typed bool) {
 	return typed
 }
 
+// RefuseTyped returns a usage error if one of these flags is on the command line. when says which runs do not use them.
+func (s *Session) RefuseTyped(when string, flags ...string) error {
+	for _, flag := range flags {
+		if s.Typed(flag) {
+			return Usagef("--%s has no effect %s: leave it out", flag, when)
+		}
+	}
+	return nil
+}
+
 // Clock returns the time that statements carry, in Unix seconds.
 func (s *Session) Clock() int64 { return s.Now().Unix() }
 

@@ -120,7 +120,13 @@ func (s *Session) beginZone() (*zoneRefresh, error) {
 	refresh := &zoneRefresh{follower: follower, began: time.Now(), done: make(chan struct{})}
 	s.Network().Go(func(ctx context.Context) {
 		defer close(refresh.done)
-		refresh.err = follower.RefreshQuickly(ctx)
+		for end := time.Now().Add(s.Retry); ; {
+			refresh.err = follower.RefreshQuickly(ctx)
+			waitingHelps := follower.Zone() == nil && errors.Is(refresh.err, registry.Unavailable) // a stored copy serves at once
+			if !waitingHelps || !time.Now().Before(end) || !timeutil.Sleep(ctx, retryPause) {
+				return
+			}
+		}
 	})
 	s.zone.latest = refresh
 	return refresh, nil

@@ -35,7 +35,8 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
 // TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds
-// a static call graph, walks it from each command, and compares the result with cli/help/flags.txt.
+// a static call graph, walks it from each command, and compares the result with cli/help/flags.txt. A command that
+// declares that it asks must reach a prompt.
 func TestGlobalFlags(t *testing.T) {
 	t.Parallel()
 	if len(flagOfField) != len(program.SharedFlags()) {
@@ -67,7 +68,13 @@ func TestGlobalFlags(t *testing.T) {
 			roots = append(roots, g.named(d.wrappers)...)
 		}
 		roots = append(roots, g.declaring(c.RunE)...)
-		want += fmt.Sprintf("%s: %s\n", c.CommandPath(), strings.Join(g.flagsRead(roots), " "))
+
+		flags := g.flagsRead(roots)
+		if cli.MayAsk(c) && !slices.Contains(flags, "yes") {
+			t.Errorf("%s declares that it asks, but its code reaches no prompt: call cli.ConfirmLoss", c.CommandPath())
+		}
+		flags = slices.DeleteFunc(flags, func(flag string) bool { return flag == "yes" })
+		want += fmt.Sprintf("%s: %s\n", c.CommandPath(), strings.Join(flags, " "))
 	}
 	checkGenerated(t, "../cli/help/flags.txt", want)
 }
@@ -327,6 +334,9 @@ func (c *references) scan(n ast.Node, info *types.Info) {
 		case *types.Var:
 			if flag := flagOfField[o.Name()]; flag != "" && isSessionField(o) {
 				c.flags = append(c.flags, flag)
+			}
+			if o.Name() == "Yes" && isSessionField(o) {
+				c.flags = append(c.flags, "yes")
 			}
 			c.uses = append(c.uses, o)
 		case *types.TypeName:

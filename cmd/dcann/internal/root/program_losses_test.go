@@ -1,6 +1,8 @@
 package root
 
 import (
+	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,6 +52,57 @@ func TestLossNeedsConfirmation(t *testing.T) {
 		p.runLine("sign --yes --key ./owner.pem --out ./signed.txt ./change.json").expect(program.ExitOK)
 		p.atTerminal("no", "submit ./signed.txt").expect(program.ExitRefused, "ends the organisation's accreditation", "you said no")
 		p.runLine("submit ./signed.txt").expect(program.ExitOK)
+	})
+}
+
+// The losses that need no signature are asked about in the same way.
+func TestLossAtGateNeedsConfirmation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newProxyFixture(t, nil)
+		c := f.newCustomer()
+		c.grantToShop()
+		c.mustRun("strand", "edit", "purchases", "--visibility", "public")
+		list := f.tempFile(c.id + "\n")
+
+		for _, a := range []action{
+			f.orgAdmin.action("strand", "withdraw", "--yes", "--key", f.orgAdmin.file("First sign"), "--id", "purchases", list),
+			c.action("strand", "edit", "--yes", "purchases", "--class", "Health"),
+			companyActions["fetch give-up"](f),
+			providerActions["gate file remove"](f),
+			providerActions["gate place remove"](f),
+		} {
+			unconfirmed := slices.DeleteFunc(slices.Clone(a.args), func(arg string) bool { return arg == "--yes" })
+			a.user.expectExit(program.ExitUsage, "add --yes", unconfirmed...)
+			if a.tookEffect != nil && a.tookEffect("", "") {
+				t.Errorf("%q has taken effect without --yes", unconfirmed)
+			}
+			a.user.mustRun(a.args...)
+		}
+	})
+}
+
+func TestOperatorsLossNeedsConfirmation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		changes := 0
+		mux := http.NewServeMux()
+		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","nodes":[{"name":"n1","voter":true,"healthy":true},
+				{"name":"n2","voter":true,"healthy":true},{"name":"dead","voter":true},{"name":"replica","healthy":true}]}`))
+		})
+		mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) {
+			changes++
+			w.WriteHeader(http.StatusNoContent)
+		})
+
+		for line, asks := range map[string]bool{"remove n2": true, "remove n2 --yes": false, "remove dead": false,
+			"remove replica": false, "overrule xb": true, "overrule xb --yes": false} {
+			changes = 0
+			code, _, stderr := runAgainstAdmin(t, mux, strings.Fields("cluster "+line)...)
+			refused := code == program.ExitUsage && changes == 0 && strings.Contains(stderr, "add --yes")
+			if done := code == program.ExitOK && changes == 1; asks && !refused || !asks && !done {
+				t.Errorf("cluster %s: exit code %d after %d changes: %s", line, code, changes, stderr)
+			}
+		}
 	})
 }
 

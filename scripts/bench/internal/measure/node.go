@@ -112,7 +112,8 @@ type BenchResult struct {
 
 // Command runs a command of dcann against the node, and returns its output.
 func (n *Node) Command(args ...any) (string, error) {
-	cmd := exec.Command(n.program, "--registry", n.url)
+	cmd := exec.Command(n.program)
+	cmd.Env = append(cmd.Environ(), "DCANN_REGISTRY="+n.url)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(arg))
 	}

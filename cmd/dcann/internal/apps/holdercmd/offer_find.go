@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -44,9 +45,10 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)) // the list may be long
+	transport = s.Network().Retrying(silence.Transport{Next: clockReader{belowLocalhost{transport}, host}, Limit: s.Timeout})
+	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)+s.Retry) // the list may be long
 	defer cancel()
-	body, err := offers.Get(ctx, clockReader{belowLocalhost{transport}, host}, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
+	body, err := offers.Get(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
 	if err != nil {
 		return nil, err
 	}

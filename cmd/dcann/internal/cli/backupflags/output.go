@@ -126,10 +126,14 @@ func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
 // SaveAndPrint makes one backup, and prints its path if it got a dated name.
 func (o *Output) SaveAndPrint(ctx context.Context, s *program.Session, from backups.Source) error {
 	saved, err := o.Save(ctx, from)
-	if err != nil || o.Dir == "" {
+	if err != nil || o.To == "-" {
 		return err
 	}
-	return s.Show(saved, func(w io.Writer) { fmt.Fprintln(w, saved.File) })
+	return s.Show(saved, func(w io.Writer) {
+		if o.Dir != "" {
+			fmt.Fprintln(w, saved.File)
+		}
+	})
 }
 
 // readRecipients returns the keys of the settings and of the flags. Neither replaces the other: the operator may restore with any.

@@ -40,6 +40,14 @@ func (l *Flags) Add(f *pflag.FlagSet) {
 	program.Results.Declare(f, "out")
 }
 
+// CheckColumn refuses the flags for columns if no argument is a list.
+func (l *Flags) CheckColumn(s *program.Session, args []string) error {
+	if slices.ContainsFunc(args, IsList) {
+		return nil
+	}
+	return s.RefuseTyped("without a list file", "column", "strand-column")
+}
+
 // IsList reports whether an argument names a list, and not an identifier. A file that is not there counts if its
 // name looks like that of a file.
 func IsList(arg string) bool {

@@ -57,8 +57,20 @@ rpm unit, or else dcann.`,
 		if u.Watchdog > 0 { // scripts match the form that each unit has had
 			u.Arguments = words + " --config " + process.CommandQuote(file)
 		}
-		return u.Write(a.Stdout)
+		return PrintUnit(a, u)
 	}
 	cli.Required(c, "config")
 	return c
+}
+
+// PrintUnit prints a unit. Only a typed -o json wraps it in JSON: DCANN_OUTPUT must not spoil the file that the unit is written to.
+func PrintUnit(a *program.Session, u process.Unit) error {
+	if a.Output != "json" || !a.Typed("output") {
+		return u.Write(a.Stdout)
+	}
+	var text strings.Builder
+	if err := u.Write(&text); err != nil {
+		return err
+	}
+	return program.WriteJSON(a.Stdout, map[string]string{"unit": text.String()})
 }

@@ -74,6 +74,9 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 		return wallet.Letter{}, client.Result{}, err
 	}
 	defer c.Close()
+	if err := proving.CheckRegistry(ctx, s, c); err != nil {
+		return wallet.Letter{}, client.Result{}, err
+	}
 
 	if sub.Same == "" {
 		sub.Same = cli.Fingerprint(s)

@@ -45,7 +45,7 @@ func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*
 		return p, nil // the target may be a reference server, which could not answer
 	}
 
-	c, err := a.Network().ClientWith(client.Options{})
+	c, err := a.Network().ClientWith(client.Options{Timeout: a.Timeout, Retry: a.Retry})
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	c, err := f.app.Network().ClientWith(client.Options{Retry: time.Minute})
+	c, err := f.app.Network().ClientWith(client.Options{Timeout: f.app.Timeout, Retry: max(f.app.Retry, time.Minute)})
 	if err != nil {
 		return 0, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
@@ -21,11 +22,30 @@ func newShowCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:         "show DID",
 		Short:       "show an organisation's record",
+		Long:        "Shows an organisation's record. With --trust on the command line, it is verified against the log.",
 		Example:     `  dcann org show did:dcann:xz:b…`,
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE:        func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
+		RunE:        func(c *cobra.Command, args []string) error { return runShow(c.Context(), s, args[0]) },
 	}
+}
+
+func runShow(ctx context.Context, s *program.Session, arg string) error {
+	id, err := program.ParseID(arg)
+	if err != nil {
+		return err
+	}
+	c, err := s.Network().Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	r, err := proving.Record(ctx, s, c, id)
+	if err != nil {
+		return err
+	}
+	return s.Show(r, func(w io.Writer) { render.WriteLookup(w, r) })
 }
 
 // The values of --role, and of --status in dcann org status. No operator signs pending: an organisation is

@@ -118,6 +118,9 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 			"give the path that you assigned with --path or, for a list, --path-column. To accept any path, add --any-path")
 	}
 
+	if err := opts.list.CheckColumn(s, opts.args); err != nil {
+		return err
+	}
 	if !lists.IsOne(s, opts.args, opts.list) {
 		return acceptMany(ctx, opts)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/registry"
@@ -101,6 +102,9 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 		return err
 	}
 	defer s.client.Close()
+	if err := proving.CheckRegistry(ctx, session, s.client); err != nil {
+		return err
+	}
 	if opts.provider != "" {
 		if s.provider, err = program.ParseID(opts.provider); err != nil {
 			return err

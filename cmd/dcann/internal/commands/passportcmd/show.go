@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -47,7 +48,7 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 		return nil, wire.Record{}, err
 	}
 
-	r, err := c.Record(ctx, id)
+	r, err := proving.Record(ctx, opts.session, c, id)
 	if err != nil {
 		c.Close()
 		return nil, r, err
@@ -63,7 +64,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Short: "show a passport's record",
 		Long: `Shows a passport's keys, its public strands and their locations. The holder also sees private
 strands; dcann resolve shows only the public view. For a deactivated or erased passport, it shows
-what remains.`,
+what remains. With --trust on the command line, the record is verified against the log.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
 		Annotations: map[string]string{cli.Effect: cli.Reads},

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
@@ -40,7 +41,7 @@ func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
 		Short: "list and verify all operations of a record",
 		Long: `Lists all operations of a record, oldest first, including undone ones, and shows what each changed.
 It verifies every signature locally, and the chain back to the first operation, whose hash is the
-identifier.`,
+identifier. With --trust on the command line, the log must also prove that no operation is missing.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
@@ -73,6 +74,9 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	defer reg.Close()
 	history, entries, err := reg.Replay(ctx, id)
 	if err != nil {
+		return err
+	}
+	if err := proving.CheckHistory(ctx, s, reg, history); err != nil {
 		return err
 	}
 	inv := signing.Inventory(ctx, s, reg, history)

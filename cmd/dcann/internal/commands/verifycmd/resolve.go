@@ -1,6 +1,7 @@
 package verifycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -31,7 +32,7 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 }
 
 // prover returns cli.ErrNoTrust if answers are not to be verified. open calls proving.New or proving.NewForList.
-func (r *resolveFlags) prover(open func() (*proving.Prover, error)) (*proving.Prover, error) {
+func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, error)) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
@@ -40,7 +41,7 @@ func (r *resolveFlags) prover(open func() (*proving.Prover, error)) (*proving.Pr
 		}
 	}
 	if r.unverified {
-		return nil, cli.ErrNoTrust
+		return nil, cmp.Or(s.RefuseTyped("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrust)
 	}
 
 	p, err := open()
@@ -142,12 +143,16 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		return program.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}
 
+	if err := opts.CheckColumn(s, args); err != nil {
+		return err
+	}
+
 	var first []registry.ID
 	if id, err := input.ID(args[0]); err == nil {
 		first = append(first, id)
 	}
 
-	p, err := opts.prover(func() (*proving.Prover, error) {
+	p, err := opts.prover(s, func() (*proving.Prover, error) {
 		if one {
 			return proving.New(ctx, s, first...)
 		}

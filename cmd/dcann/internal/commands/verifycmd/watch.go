@@ -84,6 +84,9 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	forAnswers := []string{"state", "every", "column", "unverified", "hint", "zone", "zone-root"}
 	switch {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
+		if err := opts.session.RefuseTyped("on the journal, which is not verified (identifiers with --answers are)", "trust"); err != nil {
+			return err
+		}
 		return watchJournal(ctx, opts)
 	case len(opts.args) == 0 || opts.given("after") || opts.seals:
 		return program.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +

@@ -69,7 +69,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	p, err := opts.prover(func() (*proving.Prover, error) { return proving.NewForList(ctx, s, true) })
+	p, err := opts.prover(s, func() (*proving.Prover, error) { return proving.NewForList(ctx, s, true) })
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()

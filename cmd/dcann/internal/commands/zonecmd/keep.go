@@ -119,11 +119,11 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 		return err
 	}
 
-	return process.Unit{Name: "dcann-zone", Description: Keeper.Title,
+	return serving.PrintUnit(s, process.Unit{Name: "dcann-zone", Description: Keeper.Title,
 		Arguments: process.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
 		Needs: process.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
-	}.Write(s.Stdout)
+	})
 }
 
 func (k *keeper) Add(s *server.Settings) {

@@ -125,6 +125,9 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 	f.BoolVar(&change.renew, "renew", false, "also re-sign the root for another year")
 
 	c.RunE = func(*cobra.Command, []string) error {
+		if change.overwrite && len(change.countries) == 0 {
+			return program.Usagef("--overwrite needs --country, with the entry that replaces the published one")
+		}
 		base, err := board.Published(change.dir, nil)
 		if err != nil {
 			return program.ConfigError(err)

@@ -179,12 +179,12 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 		}
 
 		transport, _ := s.Network().Transport() // Config has read the same settings
-		ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(s.Timeout, time.Minute))
+		ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(s.Timeout, time.Minute)+s.Retry)
 		defer cancel()
 
 		var all []*federation.Zone
 		for _, place := range config.Sources {
-			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(place, transport), s.Now())
+			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(place, s.Network().Retrying(transport)), s.Now())
 			for _, other := range all {
 				if err == nil && z.Version.Contradicts(other.Version) {
 					err = z.CheckBoardFollows(other)

@@ -103,9 +103,12 @@ records the last version that you signed. Only a zone's first proposal needs nei
 		}
 		var base *federation.Zone
 		if p.Version != 1 || dir != "" {
-			if base, err = pinnedZone(dir, root); err != nil {
-				return err
-			}
+			base, err = pinnedZone(dir, root)
+		} else {
+			err = s.RefuseTyped("on a zone's first proposal, which no root precedes", "zone-root")
+		}
+		if err != nil {
+			return err
 		}
 
 		if err := p.Check(base, s.Now()); err != nil {

@@ -1,0 +1,61 @@
+package program
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"time"
+
+	"code.dny.dev/ssrf"
+
+	"github.com/dcann/dcann/internal/retrywindow"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// retryPause is the time between two tries to reach a server.
+const retryPause = 200 * time.Millisecond
+
+// Retrying applies --retry to a server whose client has no retries of its own. It repeats a request that found no connection, and so
+// was never sent.
+func (n *Network) Retrying(next http.RoundTripper) http.RoundTripper {
+	if n.session.Retry <= 0 {
+		return next
+	}
+	return retrying{next, n.outages()}
+}
+
+// outages returns the outages that all transports of this run have met, so that each is waited for once.
+func (n *Network) outages() *retrywindow.Windows {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.windows == nil {
+		n.windows = retrywindow.New(n.session.Retry)
+	}
+	return n.windows
+}
+
+type retrying struct {
+	next    http.RoundTripper
+	outages *retrywindow.Windows
+}
+
+func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
+	for {
+		answer, err := t.next.RoundTrip(r)
+		if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || errors.Is(err, ssrf.ErrProhibitedIP) {
+			t.outages.Succeeded(r.URL.Host, r.URL.Host)
+			return answer, err
+		}
+		canRepeat := r.Body == nil || r.GetBody != nil
+		if !canRepeat || !t.outages.Failed(r.URL.Host, r.URL.Host, retryPause) || !timeutil.Sleep(r.Context(), retryPause) {
+			return nil, err
+		}
+
+		if r.GetBody != nil {
+			r = r.Clone(r.Context())
+			if r.Body, err = r.GetBody(); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
