@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -31,7 +32,9 @@ const (
 )
 
 // silenceLimit returns how long an attempt may stall without transferring a byte.
-func (b *bucket) silenceLimit() time.Duration { return min(max(b.retryFor, shortRetry), time.Minute) }
+func (b *bucket) silenceLimit() time.Duration {
+	return cmp.Or(b.env.Timeout, min(max(b.retryFor, shortRetry), time.Minute))
+}
 
 // isTransient reports whether the same request may succeed later. The service's error code takes precedence over the
 // HTTP status, because S3 sends some errors with status 200 or 400.

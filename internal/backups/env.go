@@ -17,6 +17,8 @@ type Env struct {
 	Say    func(format string, args ...any) // reports a warning or progress; it must be safe for concurrent use
 	Bucket s3.Options
 	Retry  *time.Duration // how long to wait for an unavailable bucket; nil means the job's default
+
+	Timeout time.Duration // how long a bucket may stay silent in one attempt; 0 means the job's default
 }
 
 // WithDefaultRetry returns e with Retry set to retry, unless it is already set.

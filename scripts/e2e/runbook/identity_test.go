@@ -56,7 +56,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	s.NewKeys("next")
 	s.Run("policy next --key xa/accreditation.pem --accreditation next.pem --out next.jwt")
 	s.prepareChange("BesidePolicy", "")
-	s.submitBeside("BesidePolicy", "policy submit --config xa/n1/node.yaml next.jwt")
+	s.submitBeside("BesidePolicy", "policy submit --yes --config xa/n1/node.yaml next.jwt")
 	s.awaitResolver("", w)
 	w.stop()
 

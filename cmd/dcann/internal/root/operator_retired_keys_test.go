@@ -66,7 +66,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 
 		next := p.runLine("key new --out ./next.pem")
 		p.runLine("policy next --key ./D/accreditation.pem --accreditation ./next.pem --out ./2.jwt")
-		p.resultOf("policy submit -o json --config ./alone.yaml ./2.jwt").expect(program.ExitOK, `"inForce": true`)
+		p.resultOf("policy submit --yes -o json --config ./alone.yaml ./2.jwt").expect(program.ExitOK, `"inForce": true`)
 		if got := p.runLine(entry); !regexp.MustCompile(`"accreditationKeys": \[\s+"` + next + `"\s+\][^$]*"dropKeys": \[\s+"z6Mk`).MatchString(got) {
 			t.Errorf("got the entry %s, want only the key %s, and the first key dropped", got, next)
 		}

@@ -27,6 +27,9 @@ func Env(s *program.Session, settings process.BackupSettings) backups.Env {
 	if s.RetryIsGiven() {
 		env.Retry = &s.Retry
 	}
+	if s.Typed("timeout") {
+		env.Timeout = s.Timeout
+	}
 	return env
 }
 
