@@ -146,6 +146,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		if p := s.store.Policy(); p != nil {
 			o.PolicyVersion = p.Version
 			o.AccreditationKeys = p.Accreditation
+			o.ServiceKeys = p.Service
 		}
 		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
 		o.Survival = n.faultTolerance(r.Context(), s, o) // needs the certificates from the profiles

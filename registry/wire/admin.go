@@ -89,9 +89,10 @@ type Overview struct {
 	// Country is the registry's country.
 	Country string `json:"country,omitempty"`
 
-	// PolicyVersion and AccreditationKeys are those of the policy in force on the queried node.
+	// PolicyVersion, AccreditationKeys and ServiceKeys are those of the policy in force on the queried node.
 	PolicyVersion     uint64         `json:"policyVersion,omitzero"`
 	AccreditationKeys []jws.Multikey `json:"accreditationKeys,omitempty"`
+	ServiceKeys       []jws.Multikey `json:"serviceKeys,omitempty"`
 
 	Survival *Survival `json:"survival,omitempty"`
 }

@@ -67,7 +67,7 @@ func (a *attack) nextPolicy(c *country, format string, args ...any) {
 	a.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out %s %s", c.nodes[0].url(), c.code, file,
 		fmt.Sprintf(format, args...))
 	a.until("the next policy of "+string(c.code), func() error {
-		_, err := a.try("policy submit --config %s/n0/node.yaml %s", c.code, file)
+		_, err := a.try("policy submit --yes --config %s/n0/node.yaml %s", c.code, file)
 		return err
 	})
 }

@@ -109,7 +109,7 @@ func (d *workspace) grow() {
 	d.growTo(voters...)
 	d.kill("n0")
 	d.await("n0 is removed", func() bool { // the removal is refused while a voter is too slow to answer
-		r := d.shell(dcannOn("n1", "cluster remove n0"))
+		r := d.shell(dcannOn("n1", "cluster remove --yes n0"))
 		return r.Code == 0 || strings.Contains(r.Stdout, "there is no node n0")
 	})
 	d.mustRun("rm -r D/n0")

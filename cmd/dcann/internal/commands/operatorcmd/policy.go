@@ -108,14 +108,12 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 	return nil
 }
 
-// sayRestrictions names each key whose restriction begins or ends with the policy next, and each service key without effect.
+// sayRestrictions names each key whose restriction begins with the policy next, and each service key without effect.
 func sayRestrictions(a *program.Session, current, next *registry.Policy) {
 	for _, key := range next.Accreditation {
 		switch {
 		case next.Restricts(key) && !current.Restricts(key):
 			a.Say("this policy restricts the key %s: it can only approve and suspend", key)
-		case current.Restricts(key) && !next.Restricts(key):
-			a.Say("WARNING: this policy promotes the restricted key %s: it can then revoke, raise epochs and sign policies", key)
 		case len(next.Service) > 0 && !next.Restricts(key) && !slices.Contains(current.Accreditation, key):
 			a.Say("this policy adds the key %s without a restriction", key)
 		}
@@ -244,8 +242,8 @@ revoke, raise an epoch or sign a policy.`,
 			return err
 		}
 		sayRestrictions(a, &who.Policy, &p)
-		for _, dropped := range droppedKeys(who.Policy.Accreditation, &p) {
-			a.Say("WARNING: this policy drops the accreditation key %s", dropped)
+		for _, loss := range keyLosses(&who.Policy, &p) {
+			a.Say("WARNING: %s", loss)
 		}
 		return signPolicy(a, p, key.PrivateKey, out)
 	}

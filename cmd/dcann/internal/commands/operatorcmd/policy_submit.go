@@ -2,16 +2,17 @@ package operatorcmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -22,7 +23,7 @@ func newPolicySubmitCommand(a *program.Session) *cobra.Command {
 		Short: "submit the next version of the policy to the registry",
 		Long: `Submits a policy from dcann policy next to the cluster, and all nodes apply it from then on. It must
 be signed with a current accreditation key. The first policy's file on each node is not changed.
-The command asks before it submits a policy that drops an accreditation key.
+The command asks before it submits a policy that drops an accreditation key, or lifts its restriction.
 
 A node that follows a root zone rejects a policy with keys that are not in the zone, because
 resolvers would then reject the whole country. The error says what to request from the board.`,
@@ -60,10 +61,10 @@ func submitPolicy(ctx context.Context, a *program.Session, address nodeAddress, 
 	return a.Show(map[string]bool{"inForce": true}, func(io.Writer) {})
 }
 
-// confirmPolicy asks before a policy takes an accreditation key away. It leaves it to the node to refuse a policy that cannot follow
+// confirmPolicy asks before a policy drops or promotes an accreditation key. It leaves it to the node to refuse a policy that cannot follow
 // the current one.
 func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
-	next, signer, err := parsePolicy(text)
+	next, _, err := parsePolicy(text)
 	if err != nil || op.app.Yes {
 		return nil
 	}
@@ -72,15 +73,25 @@ func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 		return err
 	}
 
-	dropped := droppedKeys(o.AccreditationKeys, next)
-	if next.Version != o.PolicyVersion+1 || len(dropped) == 0 {
+	if next.Version != o.PolicyVersion+1 {
 		return nil
 	}
-	return cli.ConfirmLoss(ctx, op.app, "after policy %d, signed by %s, the registry rejects these accreditation keys: %s",
-		next.Version, signer, dropped)
+	losses := keyLosses(&registry.Policy{Accreditation: o.AccreditationKeys, Service: o.ServiceKeys}, next)
+	if losses == nil {
+		return nil
+	}
+	return cli.ConfirmLoss(ctx, op.app, "%s", strings.Join(losses, "; "))
 }
 
-// droppedKeys returns the current accreditation keys that the policy next lacks.
-func droppedKeys(current []jws.Multikey, next *registry.Policy) []jws.Multikey {
-	return slices.DeleteFunc(slices.Clone(current), func(key jws.Multikey) bool { return slices.Contains(next.Accreditation, key) })
+// keyLosses describes each accreditation key that the policy next drops, or frees from its restriction.
+func keyLosses(current, next *registry.Policy) (losses []string) {
+	for _, key := range current.Accreditation {
+		switch {
+		case !slices.Contains(next.Accreditation, key):
+			losses = append(losses, fmt.Sprintf("this policy drops the accreditation key %s", key))
+		case current.Restricts(key) && !next.Restricts(key):
+			losses = append(losses, fmt.Sprintf("this policy promotes the restricted key %s: it can then revoke, raise epochs and sign policies", key))
+		}
+	}
+	return losses
 }
