@@ -77,7 +77,29 @@ var guardLines = map[string]string{
 }
 
 // unguarded gives the reason for each command that the tests leave out. They also leave out the servers.
-var unguarded = map[string]string{}
+var unguarded = map[string]string{
+	"backup list":           waitsForBucket,
+	"backup show":           waitsForBucket,
+	"cluster recover":       waitsForBucket,
+	"connector restore":     waitsForBucket,
+	"gate restore":          waitsForBucket,
+	"restore":               waitsForBucket,
+	"bench first":           "it polls for as long as --patience says",
+	"bench gap":             "it measures an outage, for as long as --duration says",
+	"bench spread":          needsCluster,
+	"bench visible":         needsCluster,
+	"cluster reset":         needsCluster,
+	"cluster update-config": needsCluster,
+	"zone entry":            needsCluster,
+	"config check":          "it reads a server's settings, and waits for nobody",
+	"evidence":              "it needs a log that has forked",
+	"gate check":            "it calls the stores in a gate's settings",
+}
+
+const (
+	waitsForBucket = "it waits only for a bucket, as package backups decides"
+	needsCluster   = "it needs the nodes or the files of a cluster"
+)
 
 // guardAction returns the action that runs a command, or nil.
 func guardAction(command string) func(*proxyFixture) action {

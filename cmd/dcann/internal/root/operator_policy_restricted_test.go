@@ -22,6 +22,7 @@ func TestPolicyNextNamesRestrictedKeys(t *testing.T) {
 
 		e.expectExit(program.ExitOK, "promotes the restricted key", next("--accreditation ./next --out ./alone.jwt")...)
 		e.expectExit(program.ExitOK, "promotes the restricted key", next("--service ./thief --out ./3.jwt")...)
+		e.resultOf("policy submit --config ./xa/n1/node.yaml ./3.jwt").expect(program.ExitUsage, "promotes the restricted key", "add --yes")
 		e.expectExit(2, "is a restricted key", e.words("policy next --key ./next --out ./own.jwt")...)
 	})
 }

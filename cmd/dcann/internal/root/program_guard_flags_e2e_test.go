@@ -130,8 +130,8 @@ func TestEveryCommandObeysTrustTimeoutAndRetry(t *testing.T) {
 				f.user = newPerson(t, f.address, "safe", "next")
 				if line := guardLines[name]; line != "" {
 					f.checkGuards(c, f.user.action(f.expand(line)...))
-				} else {
-					f.checkGuards(c, guardAction(name)(f.proxyFixture))
+				} else if prepare := guardAction(name); prepare != nil { // TestEveryCommandWithGuardFlagHasCase reports the others
+					f.checkGuards(c, prepare(f.proxyFixture))
 				}
 			})
 		})
