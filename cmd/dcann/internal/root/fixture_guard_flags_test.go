@@ -17,7 +17,7 @@ import (
 // guardLines has the commands that have no action. guardFixture has the values of their variables. An address that
 // is not the registry's is $server, or for an operator $admin.
 var guardLines = map[string]string{
-	"attest":                "attest --attestor $attestor --key $attestorKey --kind passport --claim family_name=Berg $bob",
+	"attest":                "attest --attestor $attestor --sign-key $attestorKey --kind passport --claim family_name=Berg $bob",
 	"attestor release":      "attestor release --admin $admin --yes customer",
 	"backup":                "backup --admin $admin --to ./backup",
 	"bench fill":            "bench fill -n 1 --ids ./filled --provider $vault",

@@ -66,7 +66,7 @@ func TestLossAtGateNeedsConfirmation(t *testing.T) {
 
 		for _, a := range []action{
 			f.orgAdmin.action("strand", "withdraw", "--yes", "--key", f.orgAdmin.file("First sign"), "--id", "purchases", list),
-			c.action("strand", "edit", "--yes", "purchases", "--class", "Health"),
+			c.action("strand", "edit", "--yes", "purchases", "--class", "Interest"),
 			companyActions["fetch give-up"](f),
 			providerActions["gate file remove"](f),
 			providerActions["gate place remove"](f),

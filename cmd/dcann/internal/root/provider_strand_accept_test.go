@@ -145,7 +145,7 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 		v.mustRun("key", "new", "--out", v.file("next"))
 		v.mustRun("org", "update", "--yes", "--key", v.file("Vault"), "--stolen", "sign-1", "--sign-key", v.file("next"), v.id)
 		v.expectExit(program.ExitRefused, "3 of 3", v.strand("accept", "--any-path", list)...)
-		v.mustRun(v.strand("accept", "--any-path", list, "--key", v.file("next"))...)
+		v.mustRun("strand", "accept", "--key", v.file("next"), "--provider", v.id, "--any-path", list)
 		v.expectAcceptances(8)
 	})
 }
@@ -163,7 +163,7 @@ func TestStrandLimitFailsOnlyItsRow(t *testing.T) {
 		list := v.writeFile("list.csv", text+other.ID+",shop\n")
 		v.expectExit(program.ExitRefused, "1 of 2 identifiers were not accepted: 1 quota", v.strand("accept", "--any-path", list)...)
 		v.expectAcceptances(31)
-		v.mustRun(v.strand("withdraw", list)...)
+		v.mustRun(v.strand("withdraw", "--yes", list)...)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
@@ -172,6 +173,9 @@ func (o *accreditOptions) finish(ctx context.Context, key program.Signer,
 		return nil, err
 	}
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {
+		return nil, err
+	}
+	if err := proving.CheckRegistry(ctx, s, c); err != nil {
 		return nil, err
 	}
 	return f.Send(ctx, s, c, func(_ int64, refusal error) error { return refusal })

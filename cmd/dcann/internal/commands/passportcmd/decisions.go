@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -83,6 +84,9 @@ func submitDecisions(ctx context.Context, s *program.Session, file string, text 
 		return err
 	}
 	defer c.Close()
+	if err := proving.CheckRegistry(ctx, s, c); err != nil {
+		return err
+	}
 
 	outcomes, err := f.Send(ctx, s, c, func(iat int64, refusal error) error {
 		from, until := sendingTime(iat, f.Policy)
