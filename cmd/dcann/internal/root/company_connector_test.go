@@ -31,7 +31,8 @@ func TestConnectorInit(t *testing.T) {
 			"--webhook shop.example/hook": "webhook's URL",
 			"--company " + f.vault:        "either --name or --company",
 		} {
-			expectOutput(t, env, first+" "+flags, program.ExitUsage, wantError)
+			flag, value, _ := strings.Cut(flags, " ")
+			expectOutput(t, env, strings.Join(withFlag(strings.Fields(first), flag, value), " "), program.ExitUsage, wantError)
 		}
 
 		expectOutput(t, env, again, program.ExitUsage, "does not exist yet")

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -103,4 +104,12 @@ func (p *person) serveLine(format string, args ...any) (restart func()) {
 		server.Stop(os.Interrupt)
 		start()
 	}
+}
+
+// withFlag sets a flag of a command line.
+func withFlag(args []string, flag, value string) []string {
+	if at := slices.Index(args, flag); at >= 0 {
+		return slices.Replace(slices.Clone(args), at+1, at+2, value)
+	}
+	return append(slices.Clip(args), flag, value)
 }

@@ -261,7 +261,13 @@ func (d *deployment) shopArgs(args ...string) []string {
 func (d *deployment) requestArgs(flags ...string) []string {
 	defaults := []string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back", string(d.shop.ID)}
-	return slices.Concat([]string{"request"}, d.shopArgs(defaults...), flags)
+	args := d.shopArgs(defaults...)
+	for _, flag := range flags {
+		if at := slices.Index(args, flag); at >= 0 && slices.Contains([]string{"--key", "--purpose", "--life", "--redirect-uri"}, flag) {
+			args = slices.Delete(args, at, at+2) // the flag takes one value
+		}
+	}
+	return slices.Concat([]string{"request"}, args, flags)
 }
 
 // fetchArgs returns the shop's command line for a subcommand of dcann fetch.

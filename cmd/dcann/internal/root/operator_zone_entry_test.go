@@ -42,7 +42,7 @@ func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 
 func (b zoneBoard) changePolicy(flags string) {
 	b.runLine("policy next --out ./policy-%d.jwt %s", b.decisions, flags)
-	b.runLine("policy submit --config ./xa/n1/node.yaml ./policy-%d.jwt", b.decisions)
+	b.runLine("policy submit --yes --config ./xa/n1/node.yaml ./policy-%d.jwt", b.decisions)
 }
 
 func expectKeys(t *testing.T, c *federation.Country, logs, accreditation int) {

@@ -82,14 +82,6 @@ func (f guardFixture) expand(line string) []string {
 	return words
 }
 
-// withFlag sets a flag of a command line.
-func withFlag(args []string, flag, value string) []string {
-	if at := slices.Index(args, flag); at >= 0 {
-		return slices.Replace(slices.Clone(args), at+1, at+2, value)
-	}
-	return append(slices.Clip(args), flag, value)
-}
-
 // callingServer returns a command line that calls another server: one at a TCP address, or for an operator at a socket.
 func callingServer(args []string, address, socket string) []string {
 	if slices.Contains(args, "--admin") {
