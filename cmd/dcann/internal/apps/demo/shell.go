@@ -18,7 +18,7 @@ type shell struct {
 
 // Flags that the printed lines leave out. A reader gets their like from the environment.
 const (
-	patiently = " --timeout 2m --retry 2m --proof-wait 2m"
+	patiently = " --timeout 2m --retry 2m"
 	inZone    = " --registry $xz --zone $zone --zone-root $root" + patiently
 	asAlice   = " --wallet $dir/alice" + inZone
 	asShop    = " --wallet $dir/shop --key $dir/shop-sign.pem" + inZone
