@@ -167,7 +167,7 @@ func (p *person) upload(name, content string) {
 	if err := os.WriteFile(p.file("upload"), []byte(content), 0o600); err != nil {
 		p.t.Fatal(err)
 	}
-	p.mustRun("vault", "put", name, p.file("upload"))
+	p.mustRun("vault", "put", "--yes", name, p.file("upload"))
 }
 
 // expectGrants expects the statuses of all the holder's grants, in alphabetical order.

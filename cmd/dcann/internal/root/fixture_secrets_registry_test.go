@@ -38,7 +38,7 @@ func (o *soleOperator) start(flags string) {
 
 func (o *soleOperator) changePolicy(flags string) {
 	o.runLine("policy next --key ./second.pem --out ./next.jwt %s", flags)
-	o.runLine("policy submit --config ./node.yaml ./next.jwt")
+	o.runLine("policy submit --yes --config ./node.yaml ./next.jwt")
 	rogue.Must(0, os.Remove(o.file("next.jwt")))
 }
 

@@ -133,7 +133,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useWebDAVUpstream(d.newVault)
 		d.interruptAfterDeposit(d.moveArgs()...)
-		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 
 		d.phone.expectExit(program.ExitOK, "no longer has purchases/2026.json", append(d.moveArgs(), "--finish")...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
@@ -146,7 +146,7 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useWebDAVUpstream(d.newVault) // it keeps no trace of a deletion, like any vault after four days
 		d.interruptAfterDeposit(d.moveArgs()...)
-		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 
 		for _, p := range []*person{d.phone, d.phone, d.laptop} {
 			p.expectExit(program.ExitRefused, "add --keep-deleted", append(d.moveArgs(), "--abandon")...)
@@ -179,7 +179,7 @@ func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 		}
 
 		d.laptop.mustRun("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
-		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 		failReads("missing") // all files: its storage is down
 		d.laptop.expectExit(program.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
 

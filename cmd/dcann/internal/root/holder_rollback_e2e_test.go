@@ -76,7 +76,7 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 		d.expectExport(program.ExitOK, "shoes")
 
 		// The wallet knows of its own deletion, so the export may drop the file.
-		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 		d.expectExport(program.ExitOK, "")
 
 		// A file that vanishes behind the gate's back stays in the export.
@@ -180,7 +180,7 @@ func TestUndeleteOverwritesNoFileAtGateWithoutTrash(t *testing.T) {
 		d.laptop.expectExit(program.ExitRefused, "delete it from the vault, and try again", "vault", "undelete", "purchases/2026.json")
 		d.laptop.expectStdout("boots", "vault", "get", "purchases/2026.json")
 
-		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 		d.laptop.mustRun("vault", "undelete", "purchases/2026.json")
 		d.laptop.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
