@@ -1,7 +1,7 @@
 // Tests that private folders stay private, also at a provider that runs no gate.
 import assert from 'node:assert/strict'
 import { fetchJSON } from '../lib/http.mjs'
-import { checkScreen, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { msg, msgFirst } from '../lib/texts.mjs'
 import { addFolder, chooseFiles, waitForText } from './steps-grants.mjs'
 import { answerDialog, createPassport, press, reopen, visit, waitForError, waitForScreen } from './steps-passport.mjs'
@@ -14,6 +14,19 @@ async function saveVisibility(phone, id, visibility) {
   await visit(phone, `#/data/${id}/edit`, /./)
   await phone.page.locator(`[name=visibility][value=${visibility}]`).check()
   await press(phone, msg('form.save'))
+}
+
+/**
+ * Suspends a provider of xy, and waits until the wallet's host stops offering it to later journeys.
+ * @param {string} id
+ */
+async function withdraw(id) {
+  await dcann(`org status --yes --accreditation-key xy/accreditation.pem --status suspended ${id}`, { country: 'xy' })
+  const host = testbed.wallet.url.replace('dcann-wallet.', '')
+  await until('the host to drop the provider', async () => {
+    const { providers } = await fetchJSON(`${host}/providers.json`)
+    return providers.every((provider) => provider.id !== id)
+  })
 }
 
 test('a folder that was open to all is not open when it is listed again', async () => {
@@ -42,12 +55,10 @@ for (const choice of ['hide', 'show']) {
   test(`without a gate she makes a folder private, and chooses to ${choice} another in a move`, async (t) => {
     const endpoint = `${testbed.shop.url}/files/`
     const provider = await register(`Plain ${choice}`, `--role provider --endpoint ${endpoint}`, { country: 'xy' })
-    t.after(() =>
-      dcann(`org status --accreditation-key xy/accreditation.pem --status suspended ${provider.id}`, { country: 'xy' }),
-    )
+    t.after(() => withdraw(provider.id))
 
     const phone = await newPhone()
-    await phone.page.route(`${endpoint}**`, (route) => route.abort()) // as a web server without CORS headers appears
+    phone.allow(/blocked by CORS policy/) // a plain web server sends no CORS headers
     const sheet = await createPassport(phone, { country: 'xy' })
     saveSheet(`${choice}.txt`, sheet)
     const terminal = (command, country = 'xy') => dcann(command, { wallet: choice, country })
