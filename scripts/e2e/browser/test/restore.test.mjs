@@ -159,7 +159,7 @@ test('a repair that undoes the change of a listed device asks whether it was a t
     await press(phone, msg('safety.mine'))
     await answerDialog(phone, msg('safety.mine'))
     await waitForText(phone, msg('safety.fine'))
-    cases.push({ author, phone, sheet, laptop })
+    cases.push({ author, phone, sheet, laptop, before: (await recordOf(sheet.id)).record })
   }
 
   await backUp('xz')
@@ -170,10 +170,15 @@ test('a repair that undoes the change of a listed device asks whether it was a t
   }
   await restore('xz')
 
-  for (const { author, phone, sheet, laptop } of cases) {
+  for (const { author, phone, sheet, laptop, before } of cases) {
     await until('the host to miss the folder', async () => (await passportAtHost(sheet.id)).lost)
-    await dcann(`key new --out extra-${author}.pem`)
-    await laptop(`passport update --yes --proof-wait 0 --auth-key extra-${author}.pem`)
+
+    // The laptop puts a new key in control, and that signs too. The repair must undo both changes.
+    for (const name of ['rotation', 'auth']) await dcann(`key new --out ${name}-${author}.pem`)
+    await laptop(`passport rotate --yes --proof-wait 0 --rotation rotation-${author}.pem`)
+    await dcann(
+      `passport update --yes --proof-wait 0 --key rotation-${author}.pem --auth-key auth-${author}.pem ${sheet.id}`,
+    )
 
     await reopen(phone)
     await waitForScreen(phone, msg('repair.title'))
@@ -188,13 +193,14 @@ test('a repair that undoes the change of a listed device asks whether it was a t
       await typeSheetAndKeepChanges(phone, sheet, msg('passkey.title'))
       await press(phone, msg('passkey.create'))
       await waitForScreen(phone, msg('review.none'))
-      await assert.rejects(laptop('vault ls letters'), /no longer|not .*key/)
     } else {
       await waitForScreen(phone, msg('repair.done'))
-      await until('the laptop to read', () => laptop('vault ls letters').then(() => true))
     }
-    const { record } = await passportAtHost(sheet.id)
-    assert.equal(record.rotation.length, author === 'thief' ? 2 : 3)
+
+    const { record } = await recordOf(sheet.id)
+    const keysOf = ({ rotation, keys }) => [...rotation.slice(1), ...keys.map(({ key }) => key)]
+    const surviving = keysOf(before).filter((key) => keysOf(record).includes(key))
+    assert.deepEqual(surviving, author === 'thief' ? [] : keysOf(before))
   }
 })
 
