@@ -106,7 +106,7 @@ func newWalletImportCommand(s *program.Session) *cobra.Command {
 		Use:   "import FILE",
 		Short: "import a wallet directory from an export",
 		Long: `Creates the wallet directory from a dcann wallet export file, atomically. The directory must be new
-or empty, so nothing is overwritten.
+or empty, so nothing is overwritten. Use - for standard input.
 
 The copy has the same keys as the original. If the old device is lost, or you want separate keys per
 device, use dcann wallet recover instead.`,
@@ -137,7 +137,7 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 	if err := archive.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
 		return v, err
 	}
-	content, sealed, err := readExport(file)
+	content, sealed, err := readExport(s, file)
 	if err != nil {
 		return v, err
 	}
@@ -153,15 +153,19 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 }
 
 // readExport reads a file of dcann wallet export. It refuses another file by its beginning or its size, before it reads on.
-func readExport(file string) (content []byte, sealed bool, _ error) {
+func readExport(s *program.Session, file string) (content []byte, sealed bool, _ error) {
 	const limit = archive.MaxExport / 2 * 3 // the armor of a seal adds a third
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, false, program.Usage(err)
+	in := s.Stdin
+	if file != "-" {
+		f, err := os.Open(file)
+		if err != nil {
+			return nil, false, program.Usage(err)
+		}
+		defer f.Close()
+		in = f
 	}
-	defer f.Close()
 
-	r := bufio.NewReaderSize(f, keyfile.MaxBytes)
+	r := bufio.NewReaderSize(in, keyfile.MaxBytes)
 	start, err := r.Peek(keyfile.MaxBytes)
 	if err != nil && err != io.EOF {
 		return nil, false, program.Usage(err)
@@ -173,7 +177,7 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 			return nil, false, err
 		}
 	}
-	if info, err := f.Stat(); err == nil && info.Size() > limit {
+	if info, err := os.Stat(file); err == nil && file != "-" && info.Size() > limit {
 		return nil, false, program.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
 			file, program.ByteCount(info.Size()),
 			program.ByteCount(limit))
