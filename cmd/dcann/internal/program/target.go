@@ -172,6 +172,9 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 
 // MayOverwrite returns nil if a download may replace the file at path, whatever the download has. replace is --replace.
 func (s *Session) MayOverwrite(path string, replace bool) error {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
+		return fmt.Errorf("%s is not a regular file", path)
+	}
 	if err := s.checkNotInput(path); err != nil {
 		return err
 	}

@@ -41,6 +41,10 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		p.expectExit(program.ExitOK, "is unchanged", append(one, p.file("out/a.txt"))...)
 		p.expectExit(program.ExitUsage, "add --replace", append(one, p.file("out/deep/b.txt"))...)
 		p.expectStdout("A", append(one, "-")...)
+		if err := os.MkdirAll(p.file("taken/a.txt"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		p.expectExit(program.ExitUsage, "is not a regular file", append(one, p.file("taken"), "--replace")...)
 		p.mustRun("key", "new", "--out", p.file("key.pem"))
 		p.expectExit(program.ExitUsage, "has a key", append(one, p.file("key.pem"), "--replace")...)
 		files["a.txt"] = "A"

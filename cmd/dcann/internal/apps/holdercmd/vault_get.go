@@ -128,6 +128,9 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 
 // hasContent reports whether a local file is the same as a download, which it uses up. Its error is that of the download.
 func hasContent(path string, download *http.Response) (bool, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false, nil
+	}
 	local, err := hostfs.Open(path)
 	if err != nil {
 		return false, nil

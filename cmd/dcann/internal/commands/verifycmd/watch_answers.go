@@ -31,7 +31,7 @@ or verified identifier.
 
 The last results are saved in --state, so the next run reports what changed in between. An
 identifier's first result is not reported. Outages are reported only on standard error; with
---until-now, the exit code is then 3, or 1 if a result failed verification, a row has no identifier,
+--until-now, the exit code is then 3, or 1 if a result failed verification, an identifier is malformed,
 or a country is not trusted.
 
 Without --state, a list is identified by its file name. A piped list that has changed continues from
@@ -49,7 +49,7 @@ type watching struct {
 	shared  changes.Shared // only for a list without a name
 	missing map[string]int // how many had no answer in the last round, by kind
 
-	malformed int // rows without an identifier
+	malformed int // rows with other text in place of an identifier
 	untrusted int // identifiers of the last round whose country the trust file or the zone lacks
 }
 
@@ -125,8 +125,9 @@ func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Pr
 	}
 }
 
-// watched reads the identifiers of a list, and warns of the rows that have none.
-func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, wrong int, err error) {
+// watched reads the identifiers of a list, and warns of the rows that have none. An empty cell is not malformed: an export
+// of customers has one for each who has no passport.
+func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, malformed int, err error) {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
 		return nil, 0, err
@@ -135,6 +136,7 @@ func watched(s *program.Session, args []string, flags lists.Flags) (items []list
 
 	const warnings = 10
 	seen := map[registry.ID]bool{}
+	wrong := 0
 	for {
 		it, err := l.Next()
 		switch {
@@ -146,11 +148,14 @@ func watched(s *program.Session, args []string, flags lists.Flags) (items []list
 			if wrong > warnings {
 				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
 			}
-			return items, wrong, nil
+			return items, malformed, nil
 		case err != nil:
 			return nil, 0, program.Usage(err)
 		case it.Err != nil:
 			wrong++
+			if it.Text != "" {
+				malformed++
+			}
 			if wrong <= warnings {
 				s.Say("WARNING: line %d is not watched: %v", it.Line, it.Err)
 			}

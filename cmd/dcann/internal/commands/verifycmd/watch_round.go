@@ -134,7 +134,7 @@ func (w *watching) failure() error {
 			"add it to --trust, or use --zone", w.untrusted, len(w.items)))
 	}
 	if w.malformed > 0 {
-		problems = append(problems, render.Counted(w.malformed, "line of the list has", "lines of the list have")+" no identifier")
+		problems = append(problems, render.Counted(w.malformed, "line of the list has", "lines of the list have")+" a malformed identifier")
 	}
 
 	var kind registry.Kind
