@@ -65,8 +65,8 @@ export function largestPayments(part) {
 
 /** @param {Counts['pairs'][number]} pair */
 const pairRows = ([record, other]) => [
-  recordRow('transaction', record, { marks: t('import.pairs.new') }),
-  recordRow('transaction', other, { marks: t('import.pairs.earlier') }),
+  recordRow('transaction', record, { marks: h('b', null, t('import.pairs.new')) }),
+  recordRow('transaction', other, { marks: h('b', null, t('import.pairs.earlier')) }),
 ]
 
 /**

@@ -205,8 +205,8 @@ func TestDeskSavesOnlyAChosenDecision(t *testing.T) {
 		form.Del("verdict")
 
 		_, firstButton, _ := strings.Cut(browse(t, page, form, 409, "Choose one of the decisions"), "<button")
-		if !strings.HasPrefix(firstButton, " disabled") {
-			t.Errorf("Enter presses <button%.60s, want a disabled button", firstButton)
+		if !strings.HasPrefix(firstButton, " hidden>") {
+			t.Errorf("Enter presses <button%.60s, want a button without a verdict", firstButton)
 		}
 	})
 }

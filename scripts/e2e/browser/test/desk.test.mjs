@@ -43,9 +43,9 @@ test(
     const registry = `http://127.0.0.1:${nodePort}`
     const data = join(testbed.dir, 'desk')
     const dcann = (args, url = registry) =>
-      promisify(execFile)(join(bin, 'dcann'), [...args, '--registry', url], {
+      promisify(execFile)(join(bin, 'dcann'), args, {
         cwd: testbed.dir,
-        env: { XDG_DATA_HOME: testbed.dir, DCANN_PROOF_WAIT: '0' },
+        env: { XDG_DATA_HOME: testbed.dir, DCANN_PROOF_WAIT: '0', DCANN_REGISTRY: url },
       })
     const deskLink = () => readFileSync(join(data, 'link.txt'), 'utf8').trim()
     const country = new Server(
@@ -201,6 +201,7 @@ test(
     await page.goto(`${deskLink()}application?id=${created.stdout.trim()}`)
     await page.getByLabel('each warning').check()
     await page.getByLabel('each warning').press('Enter')
+    await page.getByRole('alert').getByText('Choose one of the decisions').waitFor()
     await page.getByLabel('Private note').fill('Who are you?')
     await click('button', 'Request documents')
     await page.getByRole('link', { name: 'Approved (0)' }).waitFor()

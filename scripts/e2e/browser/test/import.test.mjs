@@ -429,7 +429,6 @@ test('she picks a spelling, and keeps an equal payment from the next export', as
 
   await press(phone, msg('import.more'))
   await readExport(phone, file(5003))
-  await answerSign(phone)
   await waitForText(phone, '2026-03-03 · Alışveriş · -3.10')
   await press(phone, msg('continue'))
   await waitForError(phone, msg('error.import.open'))
