@@ -59,7 +59,7 @@ func (r *replayer) omitUnproved(ctx context.Context) error {
 
 	if r.result.LeftOut > 0 {
 		r.warn("writes that are left out: %d. They are listed above, and their senders must repeat them. "+
-			"To keep them, if nobody else could write the files, restore again with --unverified", r.result.LeftOut)
+			"To keep them, if nobody else could write the files, reset the node and restore again with --unverified", r.result.LeftOut)
 	}
 	return nil
 }
@@ -141,6 +141,8 @@ func (o *omitter) flush() error {
 				return fmt.Errorf("the signature in Raft entry %d is valid only under a key that nothing proves: the files are forged",
 					e.Entry.Index)
 			case !was.Changed || was.Partial: // no write was acknowledged
+			case e.omitted[i] && e.original.Commands[i].Type == state.ZoneCommand:
+				o.report(e, i, "no checkpoint covers it; the leader repeats it by itself")
 			case e.omitted[i]:
 				o.report(e, i, "no checkpoint covers it")
 			case result.Err != nil:
