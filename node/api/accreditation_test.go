@@ -34,7 +34,7 @@ func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answe
 	return answers
 }
 
-// The metadata and the JWK Set with "accredited" follow each change of an organisation's status, also from the caches.
+// The metadata and the JWK Sets follow each change of an organisation's status, also from the caches.
 func TestStandardRoutesShowAccreditation(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -59,7 +59,17 @@ func TestStandardRoutesShowAccreditation(t *testing.T) {
 					wantKeys(t, a, vault.id, keys...)
 				}
 			}
-			wantKeys(t, b.home.get(jwksPath(vault.id)), vault.id, vault.record.Keys...)
+
+			keys := vault.record.Keys
+			if status == registry.OrgSuspended || status == registry.OrgRevoked {
+				keys = nil
+			}
+			for _, a := range b.askBoth(t, vault.id, jwksPath(vault.id)) {
+				wantKeys(t, a, vault.id, keys...)
+			}
+			for _, a := range b.askBoth(t, vault.id, wire.RecordPath(vault.id)) { // for old receipts
+				expectText(t, a, string(vault.record.Keys[0].Key), true)
+			}
 		}
 
 		expect(registry.OrgPending, 0)

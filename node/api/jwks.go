@@ -67,9 +67,14 @@ func renderAccreditedSet(buffer []byte, v *state.View, role registry.Role, now r
 }
 
 // renderJWKSet is a recordRenderer. A passport that has moved is an error, not an empty set: it has keys in its new country.
+// A suspended or revoked organisation has an empty set, because a JOSE library sees no status. Its record still lists the keys.
 func renderJWKSet(buffer []byte, v *state.View, now registry.Millis) (*rendered, error) {
 	if v.Status == registry.Moved {
 		return nil, movedAway(v)
+	}
+
+	if o := v.Organisation; o != nil && (o.OrgStatus == registry.OrgSuspended || o.OrgStatus == registry.OrgRevoked) {
+		v.Keys = nil
 	}
 
 	var set struct {

@@ -162,8 +162,8 @@ info:
     next checkpoint. That normally takes up to a second. If it takes longer than the resolver's `deadline`, the response is
     503. Changes to other records cause no wait.
 
-    While a country is unreachable, a resolver returns its last verified result for up to a day, marked as stale. A key set or
-    a bare DID document has no place for that mark, so those return 503 once their proof is five minutes old. The resolver's
+    While a country is unreachable, a resolver returns its last verified result for up to a day, marked as stale. Stock clients of
+    key sets and DID resolution ignore that mark, so those return 503 once their proof is five minutes old. The resolver's
     setting `max-stale` replaces both limits.
 
     A resolver rejects `min_index`. A 421 means that the country is not in the root zone, the signed list of all registries.
@@ -272,7 +272,8 @@ paths:
         signature does not prove.
 
         The set does not tell you whether an organisation is accredited, unless you pass `accredited`. A deactivated or erased
-        record has an empty set. If a passport has moved to another country, a node returns 421.
+        record has an empty set, and so has a suspended or revoked organisation, whose record still lists the keys.
+        If a passport has moved to another country, a node returns 421.
       parameters:
         - $ref: "#/components/parameters/did"
         - $ref: "#/components/parameters/consistency"

@@ -54,7 +54,7 @@ type lookup struct {
 	hint    registry.Country // only for a resolver: the country to ask first
 	batch   *resolver.Batch  // only for a resolver; can be nil
 
-	// unmarked says that the body of the response has no place to say that it is stale.
+	// unmarked says that the response has keys, and that stock clients would not see that it is stale.
 	unmarked bool
 
 	// forDocument says that the view is for a DID document, which must not list keys that were stolen. To find these, a node

@@ -46,7 +46,7 @@ type ResolverConfig struct {
 	// NodeTimeout is the Resolver's Options.Silence. If it is set, the message of a timeout names it.
 	NodeTimeout time.Duration
 
-	// MaxUnmarkedAge is the greatest age of a key set or a bare DID document, whose body cannot show that it is stale. Default
+	// MaxUnmarkedAge is the greatest age of a key set or a DID document, whose stock clients ignore that it is stale. Default
 	// proof.MaxAge.
 	MaxUnmarkedAge time.Duration
 
@@ -211,8 +211,8 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result) error {
 	}
 	if isOutdated(own) && found.Status == registry.Active {
 		return &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second, Detail: fmt.Sprintf(
-			"the registry of %s has served no proof for over %v, and this response cannot show that it is stale: "+
-				"try again, or read the record or the DID resolution result, which can", found.ID, p.MaxUnmarkedAge)}
+			"the registry of %s has served no proof for over %v, so its keys may be outdated: "+
+				"try again, or read the record, which shows that it is stale", found.ID, p.MaxUnmarkedAge)}
 	}
 
 	for i := range found.Strands {

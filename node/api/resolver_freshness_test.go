@@ -185,7 +185,7 @@ func TestSealedBundleWaitsOnlyForWhatItShows(t *testing.T) {
 	})
 }
 
-func TestResolverRefusesOldResponseThatCannotShowItsAge(t *testing.T) {
+func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -202,12 +202,14 @@ func TestResolverRefusesOldResponseThatCannotShowItsAge(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		b.lookUp(keys).want(t, http.StatusOK)
 		b.lookUp(did, "Accept", wire.TypeDID).want(t, http.StatusOK)
+		expectText(t, b.lookUp(did, "Accept", wire.TypeResolution), `"stale":true`, true)
 
 		time.Sleep(3 * time.Minute)
 		b.lookUp(keys).problem(t, registry.Unavailable)
 		b.lookUp(did, "Accept", wire.TypeDID).want(t, http.StatusServiceUnavailable)
 		b.lookUp(did+"%23grant-1", "Accept", wire.TypeDID).want(t, http.StatusServiceUnavailable)
-		expectText(t, b.lookUp(did, "Accept", wire.TypeResolution), `"stale":true`, true)
+		b.lookUp(did, "Accept", wire.TypeResolution).want(t, http.StatusServiceUnavailable)
+		b.lookUp(did+"%23grant-1").want(t, http.StatusServiceUnavailable)
 		expectText(t, b.lookUp(wire.RecordPath(alice.id)), `"stale":true`, true)
 		b.lookUp(did+"?service="+d.Strand.ID+"&relativeRef=x").want(t, http.StatusSeeOther)
 

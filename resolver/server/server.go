@@ -66,7 +66,7 @@ type Config struct {
 	MinFree uint64
 
 	// These are as in resolver.Options. NodeTimeout is its Silence. Default: DefaultNodeTimeout. MaxStale is a day by default, but
-	// then five minutes for key sets and bare DID documents.
+	// then five minutes for key sets and DID documents.
 	Refresh, MaxStale, NodeTimeout time.Duration
 	Follow                         []registry.Country
 

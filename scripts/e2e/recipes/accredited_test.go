@@ -56,9 +56,7 @@ func TestStockLibraryEnforcesAccreditation(t *testing.T) {
 			})
 
 			expect(record+"/jwks?accredited=attestor", step.accepted)
+			expect(record+"/jwks", step.accepted || step.status == "pending")
 		}
 	}
-
-	// The token itself is still good, so only the parameter has made the library refuse it.
-	expect(s.variables["RESOLVER"]+"/v1/records/"+s.variables["attestor"]+"/jwks", true)
 }
