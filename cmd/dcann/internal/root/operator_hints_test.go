@@ -3,6 +3,7 @@ package root
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
@@ -21,7 +22,10 @@ func TestNoVoterIsRemovedUnasked(t *testing.T) {
 
 		settings := rogue.Must(os.ReadFile(p.file("B/n1/node.yaml")))
 		p.writeFile("B/n1/node.yaml", string(settings)+"remove-dead-after: 1h\n")
-		p.resultOf("cluster init --dir ./B %s", nodeFlagsFor("--add", "6")).expect(program.ExitOK, "copy that line")
+		p.resultOf("cluster init --dir ./B %s", nodeFlagsFor("--add", "6")).expect(program.ExitOK)
+		if c, err := nodeconfig.ReadConfig(p.file("B/n6/node.yaml")); err != nil || c.RemoveDeadAfter != time.Hour {
+			t.Errorf("the added node has remove-dead-after %v, %v: expected the voter's hour", c.RemoveDeadAfter, err)
+		}
 	})
 }
 

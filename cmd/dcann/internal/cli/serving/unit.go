@@ -29,15 +29,15 @@ func NewUnitCommand(a *program.Session, server, words string, describe func(file
 The settings in FILE determine its writable paths and whether it may bind ports below 1024, so
 regenerate the unit when they change.
 
-Run each server on a machine as a separate user. --user defaults to the user in the installed deb or
-rpm unit, or else dcann.`,
+Each server runs as its own user, as in the deb and rpm packages. If its data directory belongs to
+the user dcann, that is the default instead.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	config := c.Flags().String("config", "", "configuration file for dcann "+words)
-	user := c.Flags().String("user", "dcann", "user that the "+server+" runs as")
+	user := c.Flags().String("user", name, "user that the "+server+" runs as")
 	c.RunE = func(*cobra.Command, []string) error {
 		a.Env = nil
 		file, err := filepath.Abs(*config)

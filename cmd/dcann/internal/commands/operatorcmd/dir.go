@@ -300,7 +300,7 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 	if err := d.takeCheckpointKey(voters); err != nil {
 		return err
 	}
-	d.extras.inherit(voters)
+	d.extras.inherit(a, voters)
 	if err := flags.read(&d); err != nil {
 		return err
 	}
@@ -341,12 +341,6 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 	hasCertificate := set || flags.cert[0] != "" || d.extras.files["tls-cert"] != nil
 	if voters[0].config.TLSCert != "" && !hasCertificate {
 		a.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
-	}
-
-	_, hasRemoval := d.extras.settings["remove-dead-after"]
-	edited := slices.IndexFunc(voters, func(m member) bool { return m.config.RemoveDeadAfter > 0 })
-	if len(founders(more)) > 0 && !hasRemoval && edited >= 0 {
-		a.Say("WARNING: %s sets remove-dead-after, but the new node does not: copy that line to its node.yaml", voters[edited].file)
 	}
 	return showPlan(a, d, more, voters[0].file)
 }

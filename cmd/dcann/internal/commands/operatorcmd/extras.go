@@ -131,40 +131,39 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit takes the settings that all members need, and a certificate that they share, for a node that is added. It leaves out
-// members that were edited by hand alone: their operator appends the same lines to the new file.
-func (x *extras) inherit(members []member) {
-	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool {
-		text, _ := os.ReadFile(m.file) // it was just read
-		return !bytes.Contains(text, []byte(extrasHeading))
-	})
-	if len(members) == 0 {
-		return
-	}
+// ownSettings are the settings that an added node does not copy as they stand: they are specific to a node, or the generator
+// writes them itself.
+var ownSettings = strings.Fields(`name data admin http listen ready-file replica tls-cert tls-key dev recovery-window
+	node-listen node-address node-cert node-key node-ca node country policy checkpoint-key log-host`)
 
-	for _, m := range slices.Backward(members) {
-		c := m.config
-		if len(c.Zone) > 0 {
-			x.settings["zone"] = strings.Join(c.Zone, ",")
-		}
-		if c.Contact != "" {
-			x.settings["contact"] = c.Contact
-		}
-		if c.RemoveDeadAfter != 0 {
-			x.settings["remove-dead-after"] = c.RemoveDeadAfter.String()
-		}
-		if c.ManualFounding {
-			x.settings["manual-founding"] = "true"
-		}
-		for name, path := range map[string]string{"zone-root": c.ZoneRoot, "witnesses": c.Witnesses, "ca": c.CA} {
-			x.take(m, name, path)
+// inherit takes the members' shared settings, and a certificate that they share, for a node that is added. The first member
+// that has a setting decides.
+func (x *extras) inherit(a *program.Session, members []member) {
+	type source struct{ file, value string }
+	sources := map[string]source{}
+	for _, m := range members {
+		settings, _ := process.SettingsIn(m.file) // it was just read
+		files := map[string]string{"zone-root": m.config.ZoneRoot, "witnesses": m.config.Witnesses, "ca": m.config.CA}
+
+		for _, name := range slices.Sorted(maps.Keys(settings)) {
+			first, isTaken := sources[name]
+			switch {
+			case slices.Contains(ownSettings, name):
+			case isTaken && first.value != settings[name]:
+				a.Say("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
+			case isTaken:
+			case files[name] != "":
+				x.take(m, name, files[name])
+			default:
+				x.settings[name] = settings[name]
+			}
+			if !isTaken {
+				sources[name] = source{m.file, settings[name]}
+			}
 		}
 	}
 
 	first := members[0]
-	ofBackups, _ := process.BackupSettingsIn(first.file) // it was just read
-	maps.Copy(x.settings, ofBackups)
-
 	shared := !slices.ContainsFunc(members, func(m member) bool { return !sameCertificate(first.config, m.config) })
 	if shared {
 		x.take(first, "tls-cert", first.config.TLSCert)

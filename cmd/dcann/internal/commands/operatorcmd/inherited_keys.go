@@ -72,8 +72,8 @@ func (m member) publicKeys(setting string) string {
 		return string(key.Public.Multikey())
 	}
 
-	ofBackups, _ := process.BackupSettingsIn(m.file) // it was just read
-	recipients := strings.Fields(strings.ReplaceAll(ofBackups[setting], ",", " "))
+	settings, _ := process.SettingsIn(m.file) // it was just read
+	recipients := strings.Fields(strings.ReplaceAll(settings[setting], ",", " "))
 	slices.Sort(recipients)
 	return strings.Join(recipients, " ")
 }

@@ -45,8 +45,8 @@ The --tls-cert, --tls-key, --zone-root and --witnesses files are copied into eac
 tls-cert=PATH --set tls-key=PATH.
 
 --add and --add-replica add a node to an existing DIR, ready to join the running cluster. It
-inherits these from the voters in the node setting: the checkpoint key, zone, witnesses, contact,
-remove-dead-after, backup-* and any shared certificate. Repeat all other --set flags.
+inherits all settings of the voters in the node setting, except those of one machine: its addresses,
+data, admin, ready-file, and a certificate that the voters do not share.
 
 If you run your own CA, you can skip this command and write an equivalent node.yaml.`
 

@@ -58,16 +58,6 @@ func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err 
 	return b, err
 }
 
-// BackupSettingsIn returns these settings as a file has them, by name. A list has commas between its values.
-func BackupSettingsIn(path string) (map[string]string, error) {
-	values, err := readBackupValues(path)
-	texts := map[string]string{}
-	for name, value := range values {
-		texts[name] = value.text
-	}
-	return texts, err
-}
-
 // HasOnlyBackupSettings tells the file of a machine that only rehearses from that of a server.
 func HasOnlyBackupSettings(path string) bool {
 	values, err := readFile(path)

@@ -76,6 +76,16 @@ func setFromFile(flags *pflag.FlagSet, path string) (*input.Reader, error) {
 	return saved, SetFromYAML(flags, saved, path)
 }
 
+// SettingsIn returns the settings as a file has them, by name. A list has commas between its values.
+func SettingsIn(path string) (map[string]string, error) {
+	values, err := readFile(path)
+	texts := map[string]string{}
+	for name, value := range values {
+		texts[name] = value.text
+	}
+	return texts, err
+}
+
 // SetFromYAML does the work of SetFromFile with the text of the file. Relative paths in it start at the
 // file's directory. So the node can be started from anywhere, and its directory can be moved.
 func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {

@@ -27,10 +27,10 @@ type Unit struct {
 	Secrets   string        // a file with variables, or ""
 }
 
-// Write writes a unit that runs this program. Without a User, it has that of the package's unit, or else dcann.
+// Write writes a unit that runs this program. Without a User, it has a user of its own.
 func (u Unit) Write(w io.Writer) error {
 	if u.User == "" {
-		u.User = defaultUser(u.Name)
+		u.User = u.defaultUser()
 	}
 	program, err := os.Executable()
 	if err != nil {

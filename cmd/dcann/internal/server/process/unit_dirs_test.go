@@ -101,3 +101,16 @@ func TestUnitClaimsOnlyItsOwnDirectories(t *testing.T) {
 		}
 	}
 }
+
+func TestEachServerHasItsOwnUser(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"dcann", "dcann-gate", "dcann-without-package"} {
+		var unit strings.Builder
+		if err := (Unit{Name: name, Needs: Needs{Data: "/nowhere"}}).Write(&unit); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(unit.String(), "\nUser="+name+"\n") || !strings.Contains(unit.String(), "nologin "+name+"\n") {
+			t.Errorf("expected the user %s, and the command that creates it, in\n%s", name, &unit)
+		}
+	}
+}

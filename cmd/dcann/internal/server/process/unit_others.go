@@ -1,13 +1,15 @@
 package process
 
 import (
-	"os/user"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/dcann/dcann/internal/owner"
 )
 
-// nodeUnit is the name of the node's unit and of its user. Other servers run as that user if they have none of their own.
+// nodeUnit is the name of the node's unit and of its user.
 const nodeUnit = "dcann"
 
 // packageFiles are the packages' directories for data and backups, and the node's keys where the manual puts them.
@@ -16,12 +18,13 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 	/var/lib/dcann-revocations /var/lib/dcann-zone /etc/dcann/checkpoint-key.pem /etc/dcann/key.pem
 	/var/backups/dcann /var/backups/dcann-connector /var/backups/dcann-gate`)
 
-// defaultUser returns the user that the package's unit of this name has on this machine.
-func defaultUser(unit string) string {
-	if _, err := user.Lookup(unit); err != nil {
+// defaultUser returns the user of the unit's name. A server whose data belongs to the node's user stays with that user, since it
+// would not start as another.
+func (u Unit) defaultUser() string {
+	if info, err := os.Stat(u.Data); err == nil && owner.Name(owner.Of(info)) == nodeUnit {
 		return nodeUnit
 	}
-	return unit
+	return u.Name
 }
 
 // hidden returns the paths in packageFiles that the server does not use. Servers with one user could read them otherwise.
