@@ -133,7 +133,7 @@ func newPassport(rec *record) *Passport {
 	p.Rescues = &Rescues{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
 	p.Closing = &Closing{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
 	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Consent}
-	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Trash, p.Links, p.Successors}
 	return p
 }
 

@@ -89,6 +89,9 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	}
 	ask(others)
 
+	for _, s := range gr.former.undone { // another device may have given or moved grants there
+		left = append(left, s.Provider)
+	}
 	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })
 	gr.mergeLeft(ctx, left)
 	gr.endLeft(ctx)

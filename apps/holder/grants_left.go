@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -20,6 +21,7 @@ type formerPlaces struct {
 
 	left    []registry.Strand // left when this device moved a strand from a copy; this device must end their grants
 	arrived []registry.Strand // left in a move that the new gate lists as finished
+	undone  []registry.Strand // left when a recovery undid the operation that listed them
 }
 
 // leftFile is the content of left.json.
@@ -32,6 +34,8 @@ func (fp *formerPlaces) path() string { return walletdir.Path(fp.device.Wallet.D
 
 // open loads left.json, and removes the folders that a recovery has put back in the passport.
 func (fp *formerPlaces) open() error {
+	fp.undone = fp.record.undoneStrands()
+
 	var file leftFile
 	if err := walletdir.Read(fp.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -56,9 +60,30 @@ func (fp *formerPlaces) leave(s registry.Strand) error {
 // toEnd reports whether this device must end a grant because it has moved the grant's strands away.
 func (fp *formerPlaces) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
-// behind reports whether a finished move has left a grant without any strand. An honest gate then denies all access
-// under the grant.
-func (fp *formerPlaces) behind(g *Grant) bool { return fp.toEnd(g) || fp.among(fp.arrived, g) }
+// behind reports whether a finished move or a recovery has left a grant without any strand. An honest gate then denies all
+// access under the grant.
+func (fp *formerPlaces) behind(g *Grant) bool {
+	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
+}
+
+// undoneStrands returns the strands that only undone operations have listed, as long as a grant on them can be unexpired.
+func (rec *record) undoneStrands() (list []registry.Strand) {
+	for _, o := range rec.operations {
+		if !o.Undone || o.Operation.Record == nil {
+			continue
+		}
+		longestUse := rec.replay.Window() + time.Duration(grant.MaxLife)*24*time.Hour
+		if rec.device.now().Sub(o.Time.Time()) > longestUse {
+			continue
+		}
+		for _, d := range rec.known {
+			if slices.Contains(o.Operation.Record.Strands, d.Digest) && !rec.has(d.Strand) {
+				list = append(list, d.Strand)
+			}
+		}
+	}
+	return list
+}
 
 func (fp *formerPlaces) among(places []registry.Strand, g *Grant) bool {
 	return slices.ContainsFunc(places, g.names) && !slices.ContainsFunc(fp.record.strands(), func(d registry.Disclosure) bool {

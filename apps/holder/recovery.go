@@ -25,14 +25,19 @@ type Claim struct {
 	// Key returns the key to sign with. among has every rotation key that the passport ever had.
 	Key func(among []jws.Multikey) (jws.PrivateKey, error)
 
-	// Choose returns the first change that the holder did not make, or "". That change and all later ones are undone.
-	// The earlier ones become final. Choose is not called if nothing can be undone.
-	Choose func([]Change) (registry.OpID, error)
+	// Choose returns the changes to undo. The earlier ones become final. Choose is not called if nothing can be undone.
+	Choose func([]Change) (Undo, error)
 
-	KeepKeys bool // the holder's other devices keep their keys
+	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
 	// NewSheet, if set, takes the place of Key and of all stronger keys. KeepKeys must be false.
 	NewSheet *NewSheet
+}
+
+// Undo is the holder's decision about the recent changes.
+type Undo struct {
+	From  registry.OpID // this change and all later ones are undone; "" keeps them all
+	Theft bool          // somebody else made it, so all other devices lose their keys
 }
 
 // Change is an operation that the recovery key can undo.
@@ -64,12 +69,14 @@ type Recovery struct {
 	grants      *Grants
 	revocations *Revocations
 	vaults      *Vaults
+	trash       *Trash
 	links       *Links
 	successors  *Successors
 }
 
 // Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's
-// strands. Call Recovery.Review next. It signs in at each vault, which makes the vault forget the removed keys.
+// strands. After an undo, it brings their folders back. Call Recovery.Review next.
+// It signs in at each vault, which makes the vault forget the removed keys.
 func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, error) {
 	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
 		return nil, Recovered{}, advice.DirectoryTaken.Of(invalid("the wallet directory %s belongs to another passport, %s",
@@ -135,6 +142,9 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 	if err := re.device.finish(); err != nil {
 		return done, err
 	}
+	if done.Undone != "" {
+		re.trash.reopenFolders(ctx)
+	}
 	done.Strands = re.vaults.Strands(ctx)
 	return done, nil
 }
@@ -158,12 +168,13 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	if len(able) > 0 {
 		_ = inv.Fetch(ctx, re.device.Client, key) // needed only for strand names; fails if a thief has removed the key
 		undo, err := r.Choose(changes(inv, able))
-		if err == nil && undo != "" {
-			d, err = wallet.Recover(history, undo)
+		if err == nil && undo.From != "" {
+			d, err = wallet.Recover(history, undo.From)
 		}
 		if err != nil {
 			return nil, err
 		}
+		r.KeepKeys = r.KeepKeys && !undo.Theft
 	}
 
 	rank := d.Record.Rank(key.Public().Multikey())
@@ -190,6 +201,10 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 			k.Key != re.record.keys.auth.Public().Multikey()
 	})
 
+	for _, signer := range wallet.RestoredSigners(history, d) {
+		warning := fmt.Errorf("the key %s has signed an undone change, and stays in the passport", signer)
+		re.device.say("WARNING: %v", advice.SignerStays.Of(warning))
+	}
 	if d.Undo == "" && reflect.DeepEqual(d.Record, re.record.current) {
 		return nil, errDone
 	}

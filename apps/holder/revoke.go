@@ -244,16 +244,27 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 		return nil
 	}
 
-	grants, err := rv.grants.at(ctx, strands[at].Strand.Provider)
-	if err != nil {
+	return rv.revokeOn(ctx, strands[at].Strand, func(*Grant) bool { return true })
+}
+
+// openOn revokes the open grants of a strand whose visibility changes. An open grant does nothing while its strand is private,
+// so it would otherwise show the private files to everybody as soon as the strand is listed again.
+func (rv *Revocations) openOn(ctx context.Context, s registry.Strand) error {
+	return rv.awaitingVault().revokeOn(ctx, s, func(g *Grant) bool { return g.Grantee == grant.Anyone })
+}
+
+// revokeOn revokes the grants on a strand that match pick.
+func (rv *Revocations) revokeOn(ctx context.Context, s registry.Strand, pick func(*Grant) bool) error {
+	grants, err := rv.grants.at(ctx, s.Provider)
+	if err != nil && !rv.grants.runsNoGate(s.Provider, err) {
 		return err
 	}
 
 	return endEach(grants, func(g *Grant) error {
 		if g.opaque() && g.toRevoke() {
-			rv.device.say("WARNING: another grant may give access to %s: %v", strands[at].Strand.ID, g.checkReadable())
+			rv.device.say("WARNING: another grant may give access to %s: %v", s.ID, g.checkReadable())
 		}
-		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
+		if g.names(s) && pick(g) && rv.store.toRevoke(g) {
 			return rv.revokeOne(ctx, g)
 		}
 		return nil

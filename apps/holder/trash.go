@@ -209,6 +209,40 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 	return chosen, nil
 }
 
+// reopenFolders makes the folders of the current strands usable after an undo. Whoever removed or moved a strand, or closed the
+// passport, has also deleted its folder or made it read-only.
+func (tr *Trash) reopenFolders(ctx context.Context) {
+	for _, d := range tr.record.strands() {
+		if err := tr.reopenFolder(ctx, d); err != nil && !tr.vaults.grants.runsNoGate(d.Strand.Provider, err) {
+			tr.device.say("WARNING: %v", advice.FolderClosed.Of(
+				fmt.Errorf("the folder of strand %s may still be deleted or read-only: %w", d.Strand.ID, err), d.Strand.ID))
+		}
+	}
+}
+
+func (tr *Trash) reopenFolder(ctx context.Context, d registry.Disclosure) error {
+	here, err := tr.gates.folder(ctx, d.Strand)
+	if err != nil {
+		return err
+	}
+	place, exists, err := here.place(ctx)
+	if err != nil || exists && !place.Frozen {
+		return err
+	}
+
+	if !exists {
+		gone, found, err := here.deletedPlace(ctx)
+		if !found {
+			return cmp.Or(err, error(registry.Errorf(registry.NotFound, "%s has no such folder", here.vault)))
+		}
+		if err := here.Undelete(ctx, gone.ID); err != nil {
+			return err
+		}
+		tr.device.say("brought back the folder of strand %s at %s", d.Strand.ID, here.vault)
+	}
+	return tr.vaults.awaitReady(ctx, d) // the disclosure makes the folder writable
+}
+
 // undeletePlace restores a deleted folder, and adds its strand back to the passport.
 func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted, err error) {
 	all, unreached := tr.List(ctx, name, "")

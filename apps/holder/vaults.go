@@ -131,6 +131,7 @@ func same(a, b registry.Strand) bool {
 
 // Edit changes the classes, tags or visibility of a strand. A grant keeps working if it covers all of the strand's new
 // classes. edit receives the strand from the latest record, so that another device's recent changes are preserved.
+// A change of visibility revokes the strand's open grants.
 func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
 	d, err := vs.record.strand(name)
 	if err != nil {
@@ -154,6 +155,12 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	}
 
 	grants, err := vs.grants.at(ctx, d.Strand.Provider)
+	if vs.grants.runsNoGate(d.Strand.Provider, err) {
+		if list[0].Digest != d.Digest {
+			vs.askToAccept(name)
+		}
+		return list[0], nil
+	}
 	for _, g := range grants {
 		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
 			vs.device.say("WARNING: grant %s to %s does not cover the strand after this change, so it gives no access to it",
@@ -169,7 +176,7 @@ func (vs *Vaults) confirmClasses(ctx context.Context, strand registry.Strand, cl
 		return nil
 	}
 	grants, err := vs.grants.at(ctx, strand.Provider)
-	if err != nil {
+	if err != nil && !vs.grants.runsNoGate(strand.Provider, err) {
 		return err
 	}
 
@@ -185,6 +192,13 @@ func (vs *Vaults) confirmClasses(ctx context.Context, strand registry.Strand, cl
 		return nil
 	}
 	return vs.device.agree(lines, "Do you want that?")
+}
+
+// askToAccept tells the holder how a changed strand gets its endpoint back at a provider without a gate.
+func (vs *Vaults) askToAccept(name string) {
+	d, _ := vs.record.strand(name) // update has just found it
+	vs.device.say("WARNING: %v", advice.AcceptAgain.Of(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
+		vs.device.Owner.Passport, d.Text))
 }
 
 // setStrands adds or replaces the given strands with update. It fails if another device has changed one of them in the
@@ -267,6 +281,11 @@ func (vs *Vaults) setStrand(ctx context.Context, placer walletdir.Placer, draft 
 		if same(old.Strand, strand) {
 			return nil
 		}
+		if old.Strand.Visibility != strand.Visibility {
+			if err := vs.revocations.openOn(ctx, old.Strand); err != nil {
+				return err
+			}
+		}
 		if err := draft.RemoveStrand(vs.record.keys.rotation, old.Digest); err != nil {
 			return err
 		}
@@ -282,8 +301,12 @@ func (vs *Vaults) setStrand(ctx context.Context, placer walletdir.Placer, draft 
 	return placer.Add(ctx, draft, d)
 }
 
+// disclose sends a strand to its gate. Without a gate, there is nothing to send or to wait for.
 func (vs *Vaults) disclose(ctx context.Context, d registry.Disclosure) (vault.Place, error) {
 	s, err := vs.gates.session(ctx, d.Strand.Provider)
+	if vs.grants.runsNoGate(d.Strand.Provider, err) {
+		return vault.Place{State: vault.Ready}, nil
+	}
 	if err != nil {
 		return vault.Place{}, err
 	}

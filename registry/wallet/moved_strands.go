@@ -40,6 +40,46 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	return FetchClosing(m.granted, fetch)
 }
 
+// choose calls Hide at most once, and only if there are accepted granted strands. A gate accepts none, so a strand that is named
+// here has a provider whom only the holder can ask to accept it again.
+func (m *mover) choose(accepted []string) (err error) {
+	if m.Discreet || m.Hide == nil || len(accepted) == 0 {
+		return nil
+	}
+	m.Discreet, err = m.Hide(accepted)
+	m.Hide = nil
+	return err
+}
+
+// chooseBeforeTransfer calls choose while nothing is signed. If the source does not show the strands, the arrival asks.
+func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Replay, from registry.Country) error {
+	if m.Discreet || m.Hide == nil {
+		return nil
+	}
+	record, err := m.Source.Private(ctx, m.ID, from, m.Key)
+	if err != nil {
+		return ctx.Err()
+	}
+
+	var accepted []string
+	for _, s := range record.Strands {
+		if s.Visibility == registry.Granted && s.Accepted && slices.Contains(history.InForce().Strands, s.Digest) {
+			accepted = append(accepted, s.ID)
+		}
+	}
+	return m.choose(accepted)
+}
+
+// acceptedIn returns the IDs of the granted strands whose providers' statements would travel with closing.
+func (m *mover) acceptedIn(closing Closing) (ids []string) {
+	for _, d := range m.granted {
+		if slices.ContainsFunc(closing.Bundle.Strands, func(p proof.Placement) bool { return p.Disclosure == d.Text && p.Last != nil }) {
+			ids = append(ids, d.Strand.ID)
+		}
+	}
+	return ids
+}
+
 func hasStrand(all []registry.Disclosure, d registry.Disclosure) bool {
 	return slices.ContainsFunc(all, func(other registry.Disclosure) bool { return other.Digest == d.Digest })
 }

@@ -29,6 +29,10 @@ type Move struct {
 	Wait     time.Duration // wait for the end of the recovery window if it is at most so far away
 	Overdue  time.Duration // how long after that end the source may take to close the passport
 	Discreet bool          // see Closing.LeaveBehind
+
+	// Hide is called if Discreet is false and a provider has accepted a granted strand, before that becomes public. It gets the
+	// IDs of those strands, and returns the value for Discreet. If Hide is nil, the acceptances travel.
+	Hide func(strands []string) (bool, error)
 }
 
 type mover struct {
@@ -55,7 +59,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 		return none, err
 	}
 
-	if err := m.leave(ctx); err != nil {
+	if err := m.leave(ctx, from.Country); err != nil {
 		return none, err
 	}
 	arrival, err := m.arrive(ctx, from.Country)
@@ -79,7 +83,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 }
 
 // leave returns nil once the source has closed the passport.
-func (m *mover) leave(ctx context.Context) error {
+func (m *mover) leave(ctx context.Context, from registry.Country) error {
 	signed := false
 	waiting := false
 	for {
@@ -106,6 +110,9 @@ func (m *mover) leave(ctx context.Context) error {
 			signed = true
 			err = m.CheckDestination(ctx, m.Source, m.Destination, m.ID)
 			if err == nil {
+				err = m.chooseBeforeTransfer(ctx, history, from)
+			}
+			if err == nil {
 				err = m.Transfer(ctx)
 			}
 		case l.LastMove().To != m.To:
@@ -131,6 +138,9 @@ func (m *mover) leave(ctx context.Context) error {
 // arrive brings the passport to the destination, unless it is there. It returns the statement of the arrival.
 func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
 	closing, err := m.fetchClosing(ctx)
+	if err == nil {
+		err = m.choose(m.acceptedIn(closing))
+	}
 	if err == nil && m.Discreet {
 		err = closing.LeaveBehind(m.granted)
 	}

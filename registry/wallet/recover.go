@@ -1,6 +1,7 @@
 package wallet
 
 import (
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -8,8 +9,8 @@ import (
 )
 
 // Recover returns the draft that undoes an operation and everything after it. Its Record is a copy of the
-// record that was in force before. If a key was stolen, replace it there: otherwise the thief can use it
-// again. The error's kind is Forbidden if undo is not an operation that stands.
+// record that was in force before. If a key was stolen, replace it there: see [RestoredSigners].
+// The error's kind is Forbidden if undo is not an operation that stands.
 func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 	for _, s := range history.Lineage().Stack {
 		if s.Op != undo {
@@ -27,6 +28,19 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 	}
 	return nil, registry.Errorf(registry.Forbidden, "cannot undo %s: it is not an operation of this record, was undone already, "+
 		"or can no longer be undone", undo)
+}
+
+// RestoredSigners returns the rotation keys of d's record that have signed an operation which d undoes. If that was a theft,
+// the thief can change the record again.
+func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey) {
+	undone := false
+	for _, s := range history.Lineage().Stack {
+		undone = undone || s.Op == d.Undo
+		if undone && d.Record.Entitled(s.Signer) && !slices.Contains(signers, s.Signer) {
+			signers = append(signers, s.Signer)
+		}
+	}
+	return signers
 }
 
 // Undoable returns the operations that key can undo now, oldest first. Undoing one undoes those after it,

@@ -24,6 +24,7 @@ var (
 		"or dcann passport rotate with a key file. It can undo that too, but only for %s") // recovery window
 	SheetNotFinal  = errtag.New(". Run dcann passport check after that time")
 	SheetDisplaced = errtag.New(": see dcann passport history")
+	SignerStays    = errtag.New(". If a thief has it, recover without --keep-keys")
 	SheetUnclear   = errtag.New(": use the device that has key 2, or set the keys yourself with dcann passport rotate")
 	NewSheetUsed   = errtag.New(": with --new-sheet, name a file that does not exist yet")
 	NewSheetLost   = errtag.New(". Type that sheet's identifier and words into a file, and name it with --new-sheet. " +
@@ -32,6 +33,9 @@ var (
 	PassportMoving  = errtag.New(": finish the move with dcann passport move, or undo it")
 	NoStrands       = errtag.New(": see dcann vault add --help")
 	NoFittingStrand = errtag.New(": see dcann vault ls, and dcann vault add --help")
+	AcceptAgain     = errtag.New(". Send this to the provider alone: " +
+		"dcann strand accept --key FILE --path PATH %s --strand %s") // passport, disclosure
+	FolderClosed    = errtag.New(". To bring it back, run dcann vault undelete %s") // strand
 	StrandExists    = errtag.New(", or see dcann strand edit and dcann strand move")
 	StrandNotPublic = errtag.New(": dcann strand edit --visibility public %s") // strand
 	ProviderNeeded  = errtag.New(": name the vault with --provider; dcann org list --role provider shows them")

@@ -210,7 +210,7 @@ func (f *lifetime) publishOverlappingEntries() {
 
 // withdrawKey follows "Withdrawing an accreditation key", but the board has not met when the registry is lost.
 func (f *lifetime) withdrawKey() {
-	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem")
+	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem --withdraw xa/stolen.pem")
 	f.waiting = f.entry("")
 }
 

@@ -79,7 +79,16 @@ func (a *attack) changePolicy(c *country) {
 		key := rogue.Must(wallet.ReadKey(a.path(file))).Public().Multikey()
 		e.Accreditation = slices.Concat(e.Accreditation[:1], newest(e.Accreditation[1:], key))
 	})
-	a.nextPolicy(c, "--accreditation %s/accreditation.pem,%s --per-hour %d", c.code, file, 1000-a.decisions%100)
+
+	var withdraw string
+	a.until("the policy of "+string(c.code), func() error {
+		who, err := c.client.Registry(a.ctx)
+		if err == nil && len(who.Policy.Accreditation) > 1 {
+			withdraw = "--withdraw " + string(who.Policy.Accreditation[1])
+		}
+		return err
+	})
+	a.nextPolicy(c, "--accreditation %s/accreditation.pem,%s --per-hour %d %s", c.code, file, 1000-a.decisions%100, withdraw)
 }
 
 // addLog has the board list the log of a country with this key file and epoch. It returns the keys of all its logs.

@@ -39,7 +39,7 @@ func (s *site) fill(halfway func()) (r records) {
 	s.Run("policy submit --admin unix:xa/n1/data/admin.sock policy-2.jwt")
 
 	// Alice gets a public and a private strand, and undoes the theft of her phone's key.
-	r.alice = s.Run("passport create --rotation safe.pem,phone.pem --key phone.pem --grant-key grants.pem")
+	r.alice = s.Run("passport create --rotation safe.pem,phone.pem --key phone.pem")
 	s.Run("strand add --key phone.pem --provider %s %s %s", r.vault, sitetest.PublicStrand, r.alice)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", r.alice)
 
@@ -48,7 +48,7 @@ func (s *site) fill(halfway func()) (r records) {
 	granted := s.Run("strand add --key phone.pem --provider %s --id health --path s/2 %s", r.vault, r.alice)
 	s.Run("strand accept --key vault-sign.pem --provider %s --strand %s --path s/2 %s", r.vault, granted, r.alice)
 	theft := s.Run("passport rotate --yes --key phone.pem --rotation thief.pem %s", r.alice)
-	s.Run("passport recover --yes --key safe.pem --undo %s --rotation safe.pem,phone.pem %s", theft, r.alice)
+	s.Run("passport recover --yes --key safe.pem --undo %s --rotation safe.pem,phone.pem --grant-key grants.pem %s", theft, r.alice)
 	s.Run("org update --yes --key vault.pem --endpoint https://new.vault.example/ %s", r.vault)
 	s.Run("org update --yes --key shop.pem --use ServicePersonalisation:PurchasesAndSpendingHabit --use Marketing:Age %s", r.shop)
 	r.deactivated = s.Run("passport create --rotation bob.pem")

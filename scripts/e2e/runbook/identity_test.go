@@ -54,7 +54,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 
 	// A new policy withdraws the key that has signed the approval.
 	s.NewKeys("next")
-	s.Run("policy next --key xa/accreditation.pem --accreditation next.pem --out next.jwt")
+	s.Run("policy next --key xa/accreditation.pem --accreditation next.pem --withdraw xa/accreditation.pem --out next.jwt")
 	s.prepareChange("BesidePolicy", "")
 	s.submitBeside("BesidePolicy", "policy submit --yes --config xa/n1/node.yaml next.jwt")
 	s.awaitResolver("", w)

@@ -147,7 +147,8 @@ var clockActions = actionTable{
 	"passport recover": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun("passport", "deactivate", "--yes", "--key", p.file("daily"), id)
-		return p.action("passport", "recover", "--yes", "--key", p.file("safe"), id).thenPrints("undone", "passport", "history", id)
+		return p.action("passport", "recover", "--keep-keys", "--yes", "--key", p.file("safe"), id).
+			thenPrints("undone", "passport", "history", id)
 	},
 	"strand add": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)

@@ -139,7 +139,7 @@ func (e *emigrant) expectFound(country string) {
 	}
 }
 
-const replacePhone = "rotate --key ./safe --rotation ./safe,./next"
+const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
 // eraseRestoredRecord erases the record that a restore has brought back. It then has more entries than the lost move had.
 func (e *emigrant) eraseRestoredRecord(country string) {

@@ -82,3 +82,15 @@ func (r commandResult) expect(code int, parts ...string) commandResult {
 	}
 	return r
 }
+
+// advised returns the arguments of the dcann command that ends the first message which begins with label.
+func (r commandResult) advised(label string) []string {
+	r.t.Helper()
+	for line := range strings.Lines(r.stderr) {
+		if _, command, found := strings.Cut(line, ": dcann "); found && strings.HasPrefix(line, label) {
+			return strings.Fields(command)
+		}
+	}
+	r.t.Fatalf("no message begins with %q and ends with a command: %s", label, r.stderr)
+	return nil
+}

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,8 +21,10 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -116,6 +119,11 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 
 func (p *person) file(name string) string { return filepath.Join(p.dir, name) }
 
+// publicKey returns the public key of a key file in the person's directory.
+func (p *person) publicKey(name string) jws.Multikey {
+	return rogue.Must(wallet.ReadKey(p.file(name))).Public().Multikey()
+}
+
 // run runs a command and returns its exit code and its output.
 func (p *person) run(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	if isVirtual() {
@@ -132,6 +140,26 @@ func (p *person) run(ctx context.Context, args ...string) (code int, stdout, std
 	now := func() time.Time { return time.Now().Add(p.clockOffset) }
 	code = runWithClock(ctx, now, args, strings.NewReader(p.stdin), to, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
+}
+
+// typeAtTerminal runs a command at a terminal, where the user types the lines of answer.
+func (p *person) typeAtTerminal(answer string, args ...string) commandResult {
+	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	if err == nil {
+		defer terminal.Close()
+	}
+	if err != nil || runtime.GOOS != "linux" {
+		p.t.Skip("only on Linux is /dev/ptmx a terminal that echoes its input")
+	}
+	if _, err := terminal.WriteString(answer + "\n"); err != nil {
+		p.t.Fatal(err)
+	}
+
+	env := []string{"DCANN_REGISTRY=" + p.registryProxy.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
+
+	var stdout, stderr strings.Builder
+	code := run(p.t.Context(), args, terminal, &stdout, &stderr, env)
+	return commandResult{t: p.t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 }
 
 // mustRun runs a command that must succeed, and returns its stdout.

@@ -82,7 +82,7 @@ func leakAccreditationKey(t *testing.T) leak {
 	}
 	return leak{
 		useOld:  func() error { return accredit("first.pem") },
-		remedy:  func() { o.changePolicy("--accreditation ./second.pem") },
+		remedy:  func() { o.changePolicy("--withdraw ./first.pem") },
 		refusal: "forbidden",
 		useNew:  func() error { return accredit("second.pem") },
 	}

@@ -43,7 +43,7 @@ func TestKeyIDIsNotReusedByPassportCommands(t *testing.T) {
 
 		p.mustRun("passport", "update", "--yes", "--key", p.file("phone"), "--remove", "grant-1", "--grant-key", p.file("2"), id)
 		expectKey(p, "update", id, "grant-2")
-		p.mustRun("passport", "recover", "--yes", "--key", safe, "--remove", "grant-1", "--grant-key", p.file("3"), id)
+		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", safe, "--remove", "grant-1", "--grant-key", p.file("3"), id)
 		expectKey(p, "recover", id, "grant-3")
 		p.mustRun("passport", "rotate", "--yes", "--key", safe, "--rotation", safe, "--remove", "grant-3", "--grant-key", p.file("4"), id)
 		expectKey(p, "rotate", id, "grant-4")
@@ -68,7 +68,7 @@ func TestKeyIDIsNotReusedByOrganisation(t *testing.T) {
 
 		// The thief's key takes sign-2. After that is undone, the next key must be sign-3.
 		p.mustRun("org", "update", "--key", p.file("daily"), "--sign-key", p.file("thief"), id)
-		p.mustRun("passport", "recover", "--yes", "--key", safe, id)
+		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", safe, id)
 		p.mustRun("org", "update", "--key", safe, "--replace", p.file("3"), id)
 		expectKey(p, "the undoing of a theft", id, "sign-3")
 

@@ -317,7 +317,8 @@ func TestRecoverWithYesNeedsUndo(t *testing.T) {
 		command := "dcann wallet recover --yes " + thief.file("sheet")
 		for _, flags := range []string{"", " --keep-keys", " --new-sheet " + p.file("new")} {
 			p.resultOf("wallet recover --yes %s%s", thief.file("sheet"), flags).
-				expect(program.ExitUsage, command+flags+" --undo "+published, command+flags+" --undo none", "including a thief's")
+				expect(program.ExitUsage, command+flags+" --undo none", "including a thief's",
+					command+strings.TrimSuffix(flags, " --keep-keys")+" --undo "+published) // an undo keeps no device unasked
 		}
 		if head := string(thief.history(id).Lineage().Head); head != published {
 			t.Fatalf("a refused recovery has signed %s", head)

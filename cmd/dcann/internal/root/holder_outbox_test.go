@@ -42,7 +42,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		twice("strand", "withdraw", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
 		twice("strand", "remove", "--yes", "--key", p.file("daily"), "--strand="+digest, alice)
 		theft := twice("passport", "rotate", "--yes", "--key", p.file("daily"), "--rotation", p.file("phone"), alice)
-		twice("passport", "recover", "--yes", "--key", p.file("safe"), "--undo", theft, alice)
+		twice("passport", "recover", "--keep-keys", "--yes", "--key", p.file("safe"), "--undo", theft, alice)
 		twice("passport", "update", "--key", p.file("safe"), "--grant-key", p.file("phone"), alice)
 		twice("passport", "deactivate", "--yes", "--key", p.file("safe"), alice)
 		twice("org", "update", "--yes", "--key", p.file("vault"), "--name", "Vault Two", vault)
@@ -137,7 +137,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		// An operation that a recovery has undone is refused at the first retry, and done again only at the second.
 		end := lost("passport", "deactivate", "--yes", "--key", p.file("daily"), alice)
 		undone, _ := p.readOutbox()
-		p.mustRun("passport", "recover", "--yes", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
+		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
 		code, _, stderr := p.run(t.Context(), end...)
 		if code != program.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
 			t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())

@@ -111,7 +111,8 @@ func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)
 		h.mustRun("key", "new", "--out", h.file(phone))
-		h.mustRun("passport", "rotate", "--yes", "--key", h.file("safe"), "--rotation", h.file("safe")+","+h.file(phone), h.id)
+		h.mustRun("passport", "rotate", "--yes", "--keep-keys", "--key", h.file("safe"),
+			"--rotation", h.file("safe")+","+h.file(phone), h.id)
 		h.expectExit(program.ExitOK, "purchases at Vault One", h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), phone)...)...)
 	}
 	h.expectStdoutMatches(`has 8 digests.*\n +granted +5 strands`, h.onNewDevice("passport", "show", "--key", h.file("safe"), h.id)...)
@@ -133,10 +134,10 @@ func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
 func testRemovalWarnings(_ *testing.T, h keyHolder) {
 	rotation := h.file("safe") + "," + h.file("new")
 	h.expectExit(program.ExitOK, "to be signed: strand purchases at Vault One removed",
-		h.onNewDevice("passport", "recover", "--yes", "--key", h.file("safe"), h.id)...)
+		h.onNewDevice("passport", "recover", "--keep-keys", "--yes", "--key", h.file("safe"), h.id)...)
 	h.mustRun(h.addStrandArgs("health", "phone")...)
 	h.expectExit(program.ExitOK, "these keys stay listed: grant-1 (grant)",
-		"passport", "rotate", "--yes", "--key", h.file("safe"), "--rotation", rotation, h.id)
+		"passport", "rotate", "--yes", "--keep-keys", "--key", h.file("safe"), "--rotation", rotation, h.id)
 	h.expectExit(program.ExitOK, "removed: the grants that it signed are no longer valid",
 		"passport", "rotate", "--yes", "--key", h.file("safe"), "--rotation", h.file("safe"), "--remove", "grant-1", h.id)
 	h.expectExit(program.ExitOK, "to be signed: strand health at Vault One deactivated too",
@@ -147,7 +148,7 @@ func testRemovalWarnings(_ *testing.T, h keyHolder) {
 func testOfflineSigning(t *testing.T, h keyHolder) {
 	safe := h.mustRun("key", "show", h.file("safe"))
 	change := h.file("change.json")
-	prepare := []string{"passport", "recover", "--unsigned", change, "--rotation", safe + "," + h.file("new"), h.id}
+	prepare := []string{"passport", "recover", "--keep-keys", "--unsigned", change, "--rotation", safe + "," + h.file("new"), h.id}
 	h.mustRun(prepare...)
 	h.expectExit(program.ExitUsage, "never written over", prepare...)
 	h.expectExit(program.ExitUsage, "is not signed", "submit", change)

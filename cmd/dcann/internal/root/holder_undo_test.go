@@ -21,7 +21,9 @@ func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 		}
 
 		id := do("passport", "create", "--rotation", safe+","+daily)
-		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--yes", "--key", safe, id) }
+		undo := func() commandResult {
+			return runAt(t, address, "passport", "recover", "--keep-keys", "--yes", "--key", safe, id)
+		}
 
 		undo().expect(program.ExitRefused, "there is nothing in the last")
 		do("passport", "rotate", "--yes", "--key", daily, "--rotation", thief, id)

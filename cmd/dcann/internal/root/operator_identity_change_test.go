@@ -8,8 +8,6 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"os"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -261,26 +259,7 @@ func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
 
 // atTerminal is runLine with a terminal as standard input, at which answer is typed.
 func (p accreditedProvider) atTerminal(answer, line string) commandResult {
-	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	if err == nil {
-		defer terminal.Close()
-	}
-	if err != nil || runtime.GOOS != "linux" {
-		p.t.Skip("only on Linux is /dev/ptmx a terminal that echoes its input")
-	}
-	if _, err := terminal.WriteString(answer + "\n"); err != nil {
-		p.t.Fatal(err)
-	}
-
-	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
-	for i, arg := range args {
-		args[i] = strings.ReplaceAll(arg, "./", p.dir+"/")
-	}
-	env := []string{"DCANN_REGISTRY=" + p.registryProxy.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
-
-	var stdout, stderr strings.Builder
-	code := run(p.t.Context(), args, terminal, &stdout, &stderr, env)
-	return commandResult{t: p.t, code: code, stdout: stdout.String(), stderr: stderr.String()}
+	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
 }
 
 func TestPromptBeforeOutageOrRevocationNamesGentlerWay(t *testing.T) {

@@ -65,7 +65,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		const keepsZoneKeys = "the country keeps the keys that the root zone has"
 
 		next := p.runLine("key new --out ./next.pem")
-		p.runLine("policy next --key ./D/accreditation.pem --accreditation ./next.pem --out ./2.jwt")
+		p.runLine("policy next --key ./D/accreditation.pem --accreditation ./next.pem --withdraw ./D/accreditation.pem --out ./2.jwt")
 		p.resultOf("policy submit --yes -o json --config ./alone.yaml ./2.jwt").expect(program.ExitOK, `"inForce": true`)
 		if got := p.runLine(entry); !regexp.MustCompile(`"accreditationKeys": \[\s+"` + next + `"\s+\][^$]*"dropKeys": \[\s+"z6Mk`).MatchString(got) {
 			t.Errorf("got the entry %s, want only the key %s, and the first key dropped", got, next)

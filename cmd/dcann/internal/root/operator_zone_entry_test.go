@@ -84,7 +84,7 @@ func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
 		}
 
 		// A signed policy drops a key.
-		b.changePolicy("--key ./xa/accreditation.pem --accreditation ./safe")
+		b.changePolicy("--key ./xa/accreditation.pem --withdraw ./xa/accreditation.pem --accreditation ./safe")
 		expectKeys(t, b.decide(b.writeEntry("withdrawn", "")), 1, 1)
 	})
 }
@@ -141,7 +141,7 @@ func TestZoneEntryAfterRestoreNamesWithdrawnKey(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		c := b.decide(b.writeEntry("spare", "--add-accreditation-key ./safe"))
 		stolen := c.Accreditation[0]
-		b.changePolicy("--key ./xa/accreditation.pem --accreditation ./safe --checkpoint " + c.Logs[0].Key)
+		b.changePolicy("--key ./xa/accreditation.pem --withdraw ./xa/accreditation.pem --accreditation ./safe --checkpoint " + c.Logs[0].Key)
 		b.backUp("xa")
 		b.restoreNode("xa")
 		startCommand(t, b.env, b.words("serve --config ./xa/n1/node.yaml")...)

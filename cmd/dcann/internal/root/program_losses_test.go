@@ -35,8 +35,8 @@ func TestLossNeedsConfirmation(t *testing.T) {
 			"sign --key ./owner.pem ./change.json",
 			"strand remove --key ./daily.pem --id shop " + passport,
 			"passport update --key ./daily.pem --remove grant-1 " + passport,
-			"passport rotate --key ./owner.pem --rotation ./owner.pem " + passport,
-			"passport recover --key ./owner.pem " + passport,
+			"passport rotate --keep-keys --key ./owner.pem --rotation ./owner.pem " + passport,
+			"passport recover --keep-keys --key ./owner.pem " + passport,
 			"passport deactivate --key ./owner.pem " + passport,
 		} {
 			p.runLine(line).expect(program.ExitUsage, "nothing was signed", "add --yes")

@@ -64,7 +64,8 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 			t.Errorf("removing an unknown key: exit code %d, %s: expected a usage error", code, output)
 		}
 
-		code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
+		code, _, output := p.run(t.Context(),
+			append(recovery, "--keep-keys", "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
 		if code != program.ExitOK || !strings.Contains(output, "stay listed: auth-1 (auth).") {
 			t.Errorf("removing grant-1: exit code %d, %s: expected success, and a note that auth-1 stays", code, output)
 		}

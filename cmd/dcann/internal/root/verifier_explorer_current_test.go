@@ -40,7 +40,7 @@ func TestNodesExplorerAgreesWithItsAPI(t *testing.T) {
 
 		theft := write("passport", "update", "--key", p.file("daily"), "--grant-key", p.file("thief"), alice)
 		expect("<b>grant-1</b>")
-		write("passport", "recover", "--yes", "--key", p.file("safe"), "--undo", theft, alice)
+		write("passport", "recover", "--yes", "--keep-keys", "--key", p.file("safe"), "--undo", theft, alice)
 		expect("Operation 3", "!<b>grant-1</b>")
 
 		write("passport", "deactivate", "--yes", "--key", p.file("safe"), alice)

@@ -119,7 +119,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   // The restore has made the laptop's key valid again. The thief uses it to remove the holder's devices, with an
   // operation that has the sequence number of a lost change.
   await dcann('key new --out thief.pem')
-  await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' })
+  await dcann('passport rotate --yes --keep-keys --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' })
   await followLink(phone, msg('banner.lost.link'))
   await waitForText(phone, msg('repair.theft'))
   await checkScreen(phone.page, 'repair-theft')

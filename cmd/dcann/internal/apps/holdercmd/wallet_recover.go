@@ -44,7 +44,8 @@ keys, replaces all weaker keys in the passport with them, and finds your strands
 
 It first reviews the last 72 hours of changes with you. The first change that was not yours is
 undone, along with all later ones. Earlier changes become final. With --yes, or without a terminal,
-the command lists the changes and stops: repeat it with --undo.
+the command lists the changes and stops: repeat it with --undo. To undo your own mistake and keep
+your other devices, use --undo with --keep-keys.
 
 Grants signed by the removed keys stop working. In a terminal, you keep or revoke each one. With
 --yes, they stay inactive until you run dcann grant renew or dcann grant revoke, because a thief may
@@ -79,8 +80,8 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.undo, "undo", "", "the first operation that was not yours, or none (default: prompt)")
-	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the existing keys, so that your other devices keep working")
+	f.StringVar(&opts.undo, "undo", "", "the first operation to undo, or none (default: prompt)")
+	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the keys of your other devices, because none was lost or stolen")
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
 	program.Resumed.Declare(f, "new-sheet")
@@ -106,7 +107,7 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 		if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
 			return program.ConfigError(err)
 		}
-		opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
+		opts.claim.Choose = func(changes []holder.Change) (holder.Undo, error) { return chooseUndo(ctx, opts, changes) }
 		run = recoverWallet
 	}
 	if opts.newSheet != "" && !opts.lostSheet { // the replacement locks that device out, so there is nothing left to undo
@@ -164,7 +165,7 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg,
 }
 
 // chooseUndo is holder.Claim.Choose.
-func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (registry.OpID, error) {
+func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (holder.Undo, error) {
 	s := opts.session
 	undo := opts.undo
 	asks := undo == "" && opts.prompt.Asks()
@@ -174,32 +175,41 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 			s.Say("  %s", effect.Text)
 		}
 		if asks {
-			if hers, err := s.Ask(ctx, "Was that you?"); err != nil || !hers {
-				return c.Op, err
+			hers, err := s.Ask(ctx, "Was that you?")
+			if err == nil && !hers && opts.claim.KeepKeys {
+				s.Say("--keep-keys would keep the thief's device, so all other devices will be removed. Add yours again afterwards")
+			}
+			if err != nil || !hers {
+				return holder.Undo{From: c.Op, Theft: true}, err
 			}
 		}
 	}
 
 	switch {
 	case asks || undo == "none":
-		return "", nil
+		return holder.Undo{}, nil
 	case undo == "":
-		return "", errUndoNeeded(opts, changes)
+		return holder.Undo{}, errUndoNeeded(opts, changes)
 	case !slices.ContainsFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo }):
-		return "", program.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
+		return holder.Undo{}, program.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
-	return registry.OpID(undo), nil
+	return holder.Undo{From: registry.OpID(undo)}, nil
 }
 
 // errUndoNeeded prints the command for each choice, and returns the error that asks for one. There is no default, because a
 // stolen device signs with the same key as its owner.
 func errUndoNeeded(opts *walletRecoverOptions, changes []holder.Change) error {
 	s := opts.session
-	command := func(undo string) string { return cli.CommandLine(append(slices.Clone(s.Args), "--undo", undo)) }
+	asksToKeep := func(arg string) bool { return strings.HasPrefix(arg, "--keep-keys") }
+	replacing := slices.DeleteFunc(slices.Clone(s.Args), asksToKeep)
 	for _, c := range changes {
-		s.Say("to undo the change of %s and all later ones: %s", c.Time.UTC().Format(time.RFC3339), command(string(c.Op)))
+		undo := slices.Concat(replacing, []string{"--undo", string(c.Op)})
+		s.Say("to undo the change of %s and all later ones: %s", c.Time.UTC().Format(time.RFC3339), cli.CommandLine(undo))
 	}
-	s.Say("to keep all the changes: %s", command("none"))
+	if opts.newSheet == "" {
+		s.Say("an undo removes all other devices, to lock a thief out. If the change was your own mistake, add --keep-keys")
+	}
+	s.Say("to keep all the changes: %s", cli.CommandLine(slices.Concat(s.Args, []string{"--undo", "none"})))
 
 	return program.Usagef("the passport has recent changes, and only you know which are yours: use --undo to name the first one " +
 		"that was not. --undo none makes all of them final, including a thief's")

@@ -108,24 +108,6 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 	return nil
 }
 
-// sayRestrictions names each key whose restriction begins with the policy next, and each service key without effect.
-func sayRestrictions(a *program.Session, current, next *registry.Policy) {
-	for _, key := range next.Accreditation {
-		switch {
-		case next.Restricts(key) && !current.Restricts(key):
-			a.Say("this policy restricts the key %s: it can only approve and suspend", key)
-		case len(next.Service) > 0 && !next.Restricts(key) && !slices.Contains(current.Accreditation, key):
-			a.Say("this policy adds the key %s without a restriction", key)
-		}
-	}
-
-	for _, key := range next.Service {
-		if !next.Restricts(key) && !slices.Contains(current.Service, key) {
-			a.Say("WARNING: --service does not restrict the key %s: also list it in --accreditation, beside an unrestricted key", key)
-		}
-	}
-}
-
 // signPolicy signs p with key and writes it to a new file.
 func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out string) error {
 	p.Iat = a.Clock()
@@ -177,7 +159,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 		if err := parts.apply(a, &p, f); err != nil {
 			return err
 		}
-		sayRestrictions(a, new(registry.Policy), &p)
+		sayKeyChanges(a, new(registry.Policy), &p)
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
 	cli.Required(c, "country", "key", "out")
@@ -187,16 +169,18 @@ nodes: whoever has it decides which organisations are trusted.`,
 func newPolicyNextCommand(a *program.Session) *cobra.Command {
 	var keyFile, out string
 	var parts policyFlags
+	var named namedKeys
 	c := &cobra.Command{
 		Use:   "next --key FILE --out FILE",
 		Short: "create and sign the next version of the policy",
 		Long: `Fetches the current policy from the registry, applies the flags that you pass, and signs the result
-with a current accreditation key. --accreditation replaces all accreditation keys, so also list
-those that you want to keep.
+with a current accreditation key. --accreditation and --service are whole lists. If a list would
+remove or promote a key, the command fails unless --withdraw or --promote names that key.
 
 An accreditation key that is also in --service is restricted. It can approve and suspend, but cannot
 revoke, raise an epoch or sign a policy.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
+  dcann policy next --key new.pem --accreditation new.pem --withdraw accreditation.pem --out fr-3.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
@@ -209,6 +193,7 @@ revoke, raise an epoch or sign a policy.`,
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	program.NewOrStdout.Declare(f, "out")
 	parts.add(f)
+	named.add(f)
 	f.Lookup("accreditation").Usage = "the complete new list of accreditation keys: key files or Multikeys"
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -232,6 +217,7 @@ revoke, raise an epoch or sign a policy.`,
 			return program.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
+		kept := p // a successor keeps no key of the earlier operator
 		p.Version++
 		if f.Changed("accreditation") {
 			if p.Accreditation, _, err = a.Keyring().Rotation(parts.accreditation); err != nil {
@@ -241,10 +227,10 @@ revoke, raise an epoch or sign a policy.`,
 		if err := parts.apply(a, &p, f); err != nil {
 			return err
 		}
-		sayRestrictions(a, &who.Policy, &p)
-		for _, loss := range keyLosses(&who.Policy, &p) {
-			a.Say("WARNING: %s", loss)
+		if err := named.apply(a, f, &kept, &p); err != nil {
+			return err
 		}
+		sayKeyChanges(a, &who.Policy, &p)
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
 	cli.Required(c, "key", "out")

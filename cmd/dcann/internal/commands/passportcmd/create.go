@@ -53,7 +53,7 @@ dcann strand add.`,
 func runCreate(ctx context.Context, opts *createOptions) error {
 	s := opts.prompt.Session
 	record := &registry.Record{Kind: registry.Passport}
-	if err := signing.EditKeys(s, record, nil, opts.keys.edit()); err != nil {
+	if err := signing.EditKeys(s, record, nil, signing.KeyEdit{Add: opts.keys.additions()}); err != nil {
 		return err
 	}
 	var disclosures []registry.Disclosure

@@ -20,16 +20,16 @@ import (
 )
 
 type recoverOptions struct {
-	change   signing.Change
-	undo     string
-	rotation []string
-	keys     listedKeys
+	change signing.Change
+	undo   string
+	choice recordcmd.KeyChoice
+	keys   listedKeys
 }
 
 func newRecoverCommand(s *program.Session) *cobra.Command {
 	opts := &recoverOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
-		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
+		Use:   "recover --key FILE [--undo OPERATION] (--rotation KEY,… --remove ID,… | --keep-keys) DID",
 		Short: "undo changes made by weaker keys in the last 72 hours",
 		Long: `Undoes an operation and all later ones, and restores the record to its state before them.
 
@@ -43,18 +43,18 @@ dcann passport rotate, which undoes nothing. Both commands show what they remove
 the restored record's list of rotation keys. If only one operation can be undone, --undo is
 optional. Otherwise the command lists them, and you choose the first bad one.
 
-If a key was stolen, set new keys with --rotation, or the stolen key is restored too. If a device
-was stolen, also remove its listed keys with --remove, which invalidates the grants that they
-signed. The command shows which listed keys remain.`,
+The command fails until you have chosen which keys stay, and prints a command line for each choice.
+After a theft, leave the stolen key out of --rotation, and name the listed keys with --remove, which
+invalidates what they signed. --keep-keys keeps all others, as after your own mistake.`,
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
-  dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…
-  dcann passport recover --key safe.pem --undo b… --rotation safe.pem --remove grant-1 did:dcann:xz:b…`,
+  dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem --remove grant-1,auth-1 did:dcann:xz:b…
+  dcann passport recover --key safe.pem --undo b… --keep-keys did:dcann:xz:b…    your own mistake`,
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
-	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp+" (default: as before)")
-	opts.keys.addEditFlags(f)
+	opts.choice.AddFlags(f)
+	opts.keys.addFlags(f)
 	form := recordcmd.Form{OwnDID: true, Unsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
@@ -62,11 +62,6 @@ signed. The command shows which listed keys remain.`,
 func runRecover(ctx context.Context, opts *recoverOptions) error {
 	s := opts.change.Session
 	undo := registry.OpID(opts.undo)
-	rotation, _, err := s.Keyring().Rotation(opts.rotation)
-	if err != nil {
-		return err
-	}
-
 	return opts.change.Apply(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
 		able, err := undoable(&opts.change, at)
 		if err != nil {
@@ -86,17 +81,8 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		if err != nil {
 			return nil, program.Usage(err)
 		}
-		if rotation != nil {
-			d.Record.Rotation = rotation
-		}
-		before := slices.Clone(d.Record.Keys)
-		if err := signing.EditKeys(s, d.Record, history.Operations(), opts.keys.edit()); err != nil {
-			return nil, program.ConfigError(err)
-		}
-
 		explainRecovery(s, at.Inventory, d)
-		sayWhichStay(s, before, d.Record)
-		return d, nil
+		return d, opts.choice.Undo(s, history, d, opts.keys.additions()...)
 	})
 }
 
@@ -131,18 +117,13 @@ func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) 
 		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
 }
 
-// explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
-// rotation.
+// explainRecovery lists the operations that will be undone.
 func explainRecovery(session *program.Session, inv *walletdir.Inventory, d *wallet.Draft) {
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.EffectiveOperation) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
 		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
 			signing.InOneLine(inv.Did(s.Seq)))
-		if slices.Contains(d.Record.Rotation, s.Signer) {
-			session.Say("  note: the key that signed this operation stays in the rotation; if it was stolen, " +
-				"recover with --rotation and list only the keys to keep")
-		}
 	}
 	if d.Record.Kind == registry.Passport {
 		session.Say("if you made all these changes and have only lost a key, " +

@@ -23,6 +23,7 @@ import (
 // NewRepairCommand returns dcann passport repair or dcann org repair. of is "passport" or "org".
 func NewRepairCommand(s *program.Session, of string) *cobra.Command {
 	change := signing.NewChange(s)
+	var choice KeyChoice
 	c := &cobra.Command{
 		Use:   "repair --key FILE DID",
 		Short: "resubmit changes that the registry lost in a restore",
@@ -32,7 +33,8 @@ and vaults that saw those changes reject the record.
 Run it with the wallet that made the last change. It lists what was lost, and re-signs the record
 from the proof in your wallet directory. Changes that others have signed since the restore do not
 survive: if your key is stronger, the command undoes them, and otherwise it overwrites them with an
-update. The old proof is kept in proofs/lost.
+update. The old proof is kept in proofs/lost. If the signer of an undone change would stay, you choose
+the keys as with dcann passport recover.
 
 If the lost change replaced your only key, run the command with the old key, then with the new one.
 The exit code is 1 while resolvers would still reject the record, or a replaced first key is valid.`,
@@ -40,18 +42,22 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	s.Zone.Add(c.Flags())
+	choice.AddFlags(c.Flags())
 	own := of == "passport"
 	if own {
 		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
 			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."
 	}
-	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change) })
+	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
 // maxRepairSteps allows for an unanswered operation of an earlier run, the record, and a deactivation or move.
 const maxRepairSteps = 3
 
-func runRepair(ctx context.Context, change *signing.Change) error {
+var errNothingToUndo = program.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
+	"repair first, and then change the keys")
+
+func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) error {
 	s := change.Session
 	id, err := program.ParseID(change.Record)
 	if err != nil {
@@ -72,6 +78,8 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 		return err
 	case t.Kept.Proof == nil:
 		return program.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
+	case choice.dropsKeys():
+		return errNothingToUndo
 	default:
 		if err := checkRepaired(s, id, t); err != nil {
 			return err
@@ -81,9 +89,10 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	sayLoss(ctx, s, c, t)
 
 	for step := 0; step < maxRepairSteps && t.Loss != nil && t.Loss.Repairable(); step++ {
-		if err := signAgain(ctx, change, id, t); err != nil {
+		if err := signAgain(ctx, change, choice, id, t); err != nil {
 			return err
 		}
+		choice = KeyChoice{Keep: choice.Keep} // the dropped keys are gone
 		t, err = w.Prove(ctx, c, id)
 	}
 	if err != nil {
@@ -124,7 +133,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 }
 
 // signAgain sends the next operation of a repair.
-func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wallet.Proved) error {
+func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id registry.ID, t wallet.Proved) error {
 	s := change.Session
 	key, err := change.Key()
 	if err != nil {
@@ -136,10 +145,16 @@ func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wa
 		if err != nil {
 			return wallet.Letter{}, err
 		}
-		if d.Act == registry.Transfer {
-			if err := checkDestination(ctx, s, at.Client, id, d.To); err != nil {
-				return wallet.Letter{}, err
-			}
+		switch {
+		case d.Act == registry.Recover:
+			err = choice.Undo(s, t.Loss.Now, d)
+		case choice.dropsKeys():
+			err = errNothingToUndo
+		case d.Act == registry.Transfer:
+			err = checkDestination(ctx, s, at.Client, id, d.To)
+		}
+		if err != nil {
+			return wallet.Letter{}, err
 		}
 
 		at.IssuedAt = iat.Unix()

@@ -55,3 +55,12 @@ func Counted(n int, one, several string) string {
 	}
 	return fmt.Sprintf("%d %s", n, several)
 }
+
+// Join is strings.Join for any type of string.
+func Join[T ~string](list []T, separator string) string {
+	texts := make([]string, len(list))
+	for i, item := range list {
+		texts[i] = string(item)
+	}
+	return strings.Join(texts, separator)
+}

@@ -1,0 +1,120 @@
+package recordcmd
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// KeyChoice holds the flags with which the user says which keys stay after a theft, a loss or a mistake of their own. There is no
+// default, because a stolen device signs with the same keys as its owner.
+type KeyChoice struct {
+	Rotation, Remove []string
+	Keep             bool
+}
+
+// AddFlags adds --rotation, --remove and --keep-keys.
+func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
+	f.StringSliceVar(&c.Rotation, "rotation", nil, "new "+signing.RotationHelp)
+	f.StringSliceVar(&c.Remove, "remove", nil, "IDs of listed keys to remove")
+	f.BoolVar(&c.Keep, "keep-keys", false, "keep all keys that --rotation and --remove do not drop, because nobody else has them")
+}
+
+func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
+
+// Edit applies --rotation and --remove to r, the record that follows history, and then adds keys.
+func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.Addition) error {
+	rotation, _, err := s.Keyring().Rotation(c.Rotation)
+	if err != nil {
+		return err
+	}
+	if rotation != nil {
+		r.Rotation = rotation
+	}
+	return program.ConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
+}
+
+// Undo is Edit for a draft that undoes operations. If the draft brings back a key that has signed one of them, Undo fails until
+// the user has chosen whether that key and the listed keys stay.
+func (c *KeyChoice) Undo(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.Addition) error {
+	signers := wallet.RestoredSigners(history, d)
+	listed := slices.Clone(d.Record.Keys)
+	if err := c.Edit(s, history, d.Record, add...); err != nil || signers == nil {
+		return err
+	}
+
+	for _, key := range wallet.RestoredSigners(history, d) {
+		if c.Keep || c.Rotation != nil {
+			s.Say("the key %s has signed an undone change, and stays in the rotation", key)
+		}
+	}
+	if c.Rotation != nil {
+		signers = nil
+	}
+	return c.Require(s, d.Record, signers, listed)
+}
+
+// Require fails unless the user has chosen to keep the keys in doubt: the rotation keys signers, and those of listed that may
+// still sign in r.
+func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
+	if c.Keep {
+		SayWhichStay(s, listed, r)
+		return nil
+	}
+
+	var doubts, flags []string
+	if signers != nil {
+		others := slices.DeleteFunc(slices.Clone(r.Rotation), func(key jws.Multikey) bool { return slices.Contains(signers, key) })
+		doubts = append(doubts, "the rotation keys that signed the undone changes, "+render.Join(signers, ", "))
+		flags = append(flags, "--rotation", render.Join(others, ","))
+	}
+	if ids, described := staying(listed, r); ids != nil {
+		doubts = append(doubts, "the listed keys "+described)
+		flags = append(flags, "--remove", strings.Join(ids, ","))
+	}
+	if doubts == nil {
+		return nil
+	}
+
+	s.Say("if a thief or a lost device has these keys, remove them. What a removed listed key has signed becomes invalid: %s",
+		cli.CommandLine(slices.Concat(s.Args, flags)))
+	s.Say("if only you have them, as after your own mistake, keep them: %s",
+		cli.CommandLine(slices.Concat(s.Args, []string{"--keep-keys"})))
+	return program.Usagef("nothing was signed, because only you know whether somebody else has %s. Drop them with --rotation and "+
+		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
+}
+
+// SayWhichStay names the keys of listed that may still sign in r.
+func SayWhichStay(s *program.Session, listed []registry.Key, r *registry.Record) {
+	ids, described := staying(listed, r)
+	if ids == nil {
+		return
+	}
+
+	command := "dcann passport update"
+	if r.Kind == registry.Organisation {
+		command = "dcann org update"
+	}
+	s.Say("these keys stay listed: %s. If a lost device or a thief has one, remove it: %s --remove ID", described, command)
+}
+
+// staying returns the IDs of the keys of listed that may still sign in r, and a text with their uses.
+func staying(listed []registry.Key, r *registry.Record) (ids []string, described string) {
+	var texts []string
+	for _, k := range r.Keys {
+		if k.Retired == nil && slices.ContainsFunc(listed, func(old registry.Key) bool { return old.Key == k.Key }) {
+			ids = append(ids, k.ID)
+			texts = append(texts, k.ID+" ("+render.Uses(k.Use)+")")
+		}
+	}
+	return ids, strings.Join(texts, ", ")
+}
