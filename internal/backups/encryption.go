@@ -49,7 +49,7 @@ func (j job) checkEncryption(ctx context.Context, country registry.Country, seri
 	if err != nil {
 		return err
 	}
-	if !found {
+	if !found || j.wrotePlain == nil {
 		return Usagef("nothing was written, because backups have personal data, and must be encrypted: %s", EncryptionAdvice)
 	}
 	j.wrotePlain.Store(true)

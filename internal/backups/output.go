@@ -74,7 +74,7 @@ type Output struct {
 	// PlainChosen says that the operator wants unencrypted backups if there are no recipients.
 	PlainChosen bool
 
-	wrotePlain atomic.Bool // see checkEncryption
+	wrotePlain *atomic.Bool // see checkEncryption; nil outside Run
 }
 
 // Saved names the files that Save has written and removed in Output.Dir.

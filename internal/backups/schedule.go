@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
@@ -33,6 +34,7 @@ type Schedule struct {
 // has an interval. It then survives a failed run, because a container's exit could take the server in the same pod out of
 // service.
 func (o *Output) Run(ctx context.Context, backUp, incremental func() error) error {
+	o.wrotePlain = new(atomic.Bool)
 	once := func() error {
 		if err := backUp(); err != nil || !o.wrotePlain.Swap(false) {
 			return err
