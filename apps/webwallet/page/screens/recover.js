@@ -232,7 +232,7 @@ function authorStep(context, opened, undo) {
     form(
       { text: t('continue'), beside: [button(t('recover.look'), reviewChanges, { kind: 'quiet' })] },
       submit,
-      authorChoice(t('undo.by.thief.detail')),
+      authorChoice(t('undo.by.legend'), t('undo.by.thief.detail')),
     ),
   )
 }

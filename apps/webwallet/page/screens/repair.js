@@ -150,7 +150,7 @@ function repairActions(session, loss) {
     return form(
       { text: t('repair.sign'), beside: [giveUpButton] },
       (data, showProgress) => sign(showProgress, wasThief(data) ? remedy : undefined),
-      authorChoice(t('repair.thenLockOut')),
+      authorChoice(t('repair.who'), t('repair.thenLockOut')),
     )
   }
 

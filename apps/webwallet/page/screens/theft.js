@@ -9,10 +9,11 @@ import { t } from '../ui/text.js'
 
 /**
  * Asks whether a thief has made some changes. Nothing is preselected, because a stolen device signs as its owner does.
+ * @param {string} legend
  * @param {string} thiefDetail what follows if it was a thief
  */
-export const authorChoice = (thiefDetail) =>
-  choices({ legend: t('undo.by.legend'), name: 'author' }, [
+export const authorChoice = (legend, thiefDetail) =>
+  choices({ legend, name: 'author' }, [
     { value: 'thief', label: t('undo.by.thief'), detail: thiefDetail },
     { value: 'holder', label: t('undo.by.holder'), detail: t('undo.by.holder.detail') },
   ])
