@@ -20,6 +20,7 @@ type Signed interface {
 type Statement struct {
 	Name    OpID
 	message jws.Message
+	memory  Memory // may be nil
 }
 
 // Message implements Signed.
@@ -86,5 +87,5 @@ func (s *Statement) verify(iss ID, record *Record, id string) error {
 	if err != nil {
 		return err
 	}
-	return s.message.Verify(public)
+	return s.verifyWith(public)
 }

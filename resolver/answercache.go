@@ -54,8 +54,8 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 
 	cacheable := c.mayUseCache(q)
 	if cacheable {
-		if a := c.unexpired(c.store.forCountry(country, q.Stamp), id, reg, ttl, q.byHash); a != nil {
-			return a.withZoneStatus(reg), nil
+		if a := c.unexpired(c.store.forCountry(country, q.Stamp), id, reg, ttl, q.byHash); a != nil && !q.After.precedes(a) {
+			return q.After.withWatch(a.withZoneStatus(reg), reg), nil
 		}
 	}
 
@@ -101,7 +101,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		q.Miss = nil // the caller's rate limit has already counted this lookup
 		return c.get(ctx, country, id, q, ttl)
 	}
-	return a.clone().withZoneStatus(reg), nil
+	return q.After.withWatch(a.clone().withZoneStatus(reg), reg), nil
 }
 
 // limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed
@@ -155,7 +155,7 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 func (c *answerCache) hasUnexpired(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
 	ttl := c.options.Refresh
-	if c.fetcher.followers[country] != nil {
+	if c.fetcher.followers.of(country) != nil {
 		reg, err := c.trust.Registry(c.fetcher.runner.Context(), country)
 		const search = false
 		return err == nil && c.unexpired(s, id, reg, ttl, search) != nil

@@ -51,6 +51,7 @@ func (l *lookup) ttlExtensionOf(found *answer, a *proof.Answer) *ttlExtension {
 // logChanges describes the changes that a followed log shows since an answer was fetched. The zero value means that nothing
 // is known.
 type logChanges struct {
+	follower  *follower
 	state     *followed
 	own       follow.Verdict // for the record and its strands
 	providers follow.Verdict // for the providers in the same country
@@ -58,7 +59,7 @@ type logChanges struct {
 
 // logChangesOf checks an answer against the leaves that its country's follower has read. stamp may be nil.
 func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
-	w := f.followers[a.country]
+	w := f.followers.of(a.country)
 	if w == nil {
 		return logChanges{}
 	}
@@ -73,7 +74,7 @@ func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 		facts.To = state.proof.Size // the table may have grown beyond that checkpoint
 		return follow.Decide(facts, a.Proof.Size)
 	}
-	return logChanges{state, decide(a.ownSubjects()), decide(a.providerSubjects())}
+	return logChanges{w, state, decide(a.ownSubjects()), decide(a.providerSubjects())}
 }
 
 func (changes logChanges) changed() bool {
@@ -86,15 +87,12 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 	if changes.state == nil || a.Extensible == nil || changes.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return
 	}
-	reg := changes.state.reg
-	sameSigners := bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers))
-	sameZone := a.Extensible.Zone == reg.trustVersion().zone.Targets.Version
-	if !sameSigners || !sameZone {
+	if !a.isVerifiedUnder(changes.state.reg) {
 		return
 	}
 
 	if changes.own == follow.Unread {
-		c.fetcher.followers[a.country].want(a.Proof.Size)
+		changes.follower.want(a.Proof.Size)
 	}
 	providersKnown := changes.providers == follow.Unchanged || changes.providers == follow.Changed
 	if changes.own != follow.Unchanged || !providersKnown {
@@ -110,26 +108,17 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 	}
 }
 
+// isVerifiedUnder reports whether an extensible answer was verified with these keys and this root zone. Only a stored answer has
+// a fingerprint: any other has just been fetched under reg.
+func (a *answer) isVerifiedUnder(reg Registry) bool {
+	sameSigners := a.fingerprint == nil || bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers))
+	return sameSigners && a.Extensible.Zone == reg.trustVersion().zone.Targets.Version
+}
+
 // followedLife returns the maximum time after a fetch for which polls can extend a cached answer: between 18 hours and
 // nearly a day. It varies by record, so that answers fetched together do not expire together.
 func (a *answer) followedLife() time.Duration {
 	const shortest = 18 * time.Hour
 	const longest = LongestStale - proof.MaxAge // the last poll's seal stays valid for another proof.MaxAge
 	return shortest + time.Duration(binary.BigEndian.Uint64(a.fingerprint)%uint64(longest-shortest))
-}
-
-// startFollowers starts a follower for each country in Options.Follow.
-func (c *answerCache) startFollowers() {
-	followers := map[registry.Country]*follower{}
-	for _, country := range c.options.Follow {
-		followers[country] = newFollower(c.fetcher, c.trust, country, func(subject merkle.Key) {
-			c.fetcher.historyCache.drop(subject)
-			_ = c.store.forCountry(country, nil).dropAnswerAt(SubjectKey(country, subject)) // if this fails, it still expires
-		})
-	}
-
-	c.fetcher.followers = followers
-	for _, w := range followers {
-		c.fetcher.runner.Go(w.run)
-	}
 }

@@ -54,6 +54,7 @@ const (
 // store wraps the Cache with this process's locks and version counters. All layers share one store.
 type store struct {
 	cache       Cache
+	exclusive   bool                        // see Options.ExclusiveCache
 	absent      *Memory                     // negative cache; separate, so that a flood of unknown identifiers evicts no real answer
 	versions    [versionSlots]atomic.Uint32 // indexed by key hash; incremented on each write, so that readers can detect changes
 	writing     [1 << 12]sync.Mutex         // striped record locks: see countryStore.lock
@@ -61,8 +62,8 @@ type store struct {
 	generations generations                 // detects a call of Forget during a fetch
 }
 
-func newStore(c Cache) *store {
-	s := &store{cache: c, absent: NewMemory(DefaultAnswers)}
+func newStore(c Cache, exclusive bool) *store {
+	s := &store{cache: c, exclusive: exclusive, absent: NewMemory(DefaultAnswers)}
 	s.generations.seed = maphash.MakeSeed()
 	return s
 }

@@ -27,7 +27,7 @@ func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
 func TestCompareAndSwapWritesOnceAndHonoursDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{Cache: NewMemory(1), release: make(chan struct{})}
-		s := newStore(disk).forCountry("xa", nil)
+		s := newStore(disk, false).forCountry("xa", nil)
 
 		// Six swaps compete for one key while the disk is stalled.
 		var won atomic.Int64

@@ -28,24 +28,6 @@ type proofCache struct {
 	mu                sync.Mutex
 	consistencyProofs []wire.ConsistencyProof // oldest first
 	recentTiles       []checkpointTiles       // oldest first
-
-	// These fields cache the verifier of the latest seal, so that the log's and witnesses' signatures are checked only
-	// once.
-	sealed   proof.Sealed
-	signers  *proof.Trust
-	verifier *proof.Verifier
-}
-
-func (c *proofCache) verifierOf(s proof.Sealed, signers *proof.Trust) *proof.Verifier {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	if c.sealed != s || c.signers != signers {
-		c.sealed = s
-		c.signers = signers
-		c.verifier = proof.NewVerifier(s, signers)
-	}
-	return c.verifier
 }
 
 // treeHead identifies a state of a log.

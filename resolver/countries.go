@@ -24,6 +24,8 @@ type countryState struct {
 // provedState is the verified state that all lookups in one country share.
 type provedState struct {
 	log       proofCache
+	seal      sealCache
+	knownSize memo[int64]                // see withKnownSize
 	zone      atomic.Pointer[loggedZone] // nil before the first check
 	consulted atomic.Int64               // Unix time of the last witness check: see mayConsult
 	steps     *flight.Group[*lookup]     // see lookup.share
@@ -33,13 +35,14 @@ type provedState struct {
 type countries struct {
 	runner *flight.Runner
 	now    func() time.Time
+	passed registry.Memory
 
 	mu     sync.RWMutex
 	states map[registry.Country]countryState
 }
 
 func newCountries(runner *flight.Runner, now func() time.Time) *countries {
-	return &countries{runner: runner, now: now, states: map[registry.Country]countryState{}}
+	return &countries{runner: runner, now: now, passed: newPassedChecks(), states: map[registry.Country]countryState{}}
 }
 
 // of returns the state of a country, and creates it on first use.
@@ -57,8 +60,8 @@ func (c *countries) of(country registry.Country) countryState {
 		return state
 	}
 
-	state = countryState{transport.NewCountry(c.now), &provedState{steps: flight.NewGroup[*lookup](c.runner)},
-		semaphore.NewWeighted(maxWaiting)}
+	proved := &provedState{seal: sealCache{passed: c.passed}, steps: flight.NewGroup[*lookup](c.runner)}
+	state = countryState{transport.NewCountry(c.now), proved, semaphore.NewWeighted(maxWaiting)}
 	country = registry.Country(strings.Clone(string(country))) // it may be a substring of a large request
 	c.states[country] = state
 	return state

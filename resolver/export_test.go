@@ -24,7 +24,7 @@ func (r *Resolver) Leftovers() (all []string) {
 		if !state.transport.Limits.Idle() {
 			all = append(all, "slots of "+string(country))
 		}
-		if state.proved.steps.Len() > 0 && r.fetcher.followers[country] == nil {
+		if state.proved.steps.Len() > 0 && r.fetcher.followers.of(country) == nil {
 			all = append(all, "shared steps of "+string(country))
 		}
 	}

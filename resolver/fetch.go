@@ -30,7 +30,7 @@ type fetcher struct {
 	store        *store
 	runner       *flight.Runner
 	countries    *countries
-	followers    map[registry.Country]*follower // not changed after New
+	followers    *followers
 	historyCache *historyCache
 }
 
@@ -43,7 +43,7 @@ func (f *fetcher) newLookup(country registry.Country, reg Registry, url string) 
 	r := f.remote(country, reg, url)
 	return &lookup{
 		country: country, url: url, nodeTransport: r, waits: reg.waits,
-		signers: reg.Signers, zone: reg.Zone, trustsFile: reg.Zone == nil || reg.overridesZone, followed: f.followers[country] != nil,
+		signers: reg.Signers, zone: reg.Zone, trustsFile: reg.Zone == nil || reg.overridesZone, followed: f.followers.of(country) != nil,
 		options: &f.options, store: f.store, historyCache: f.historyCache, proved: r.state.proved,
 		cache:   f.store.forCountry(country, nil),
 		pending: map[merkle.Key]rollback.HighWater{}, counts: map[merkle.Key]readCount{},

@@ -76,6 +76,10 @@ type Query struct {
 	// Fresh. It may be nil.
 	Since []byte
 
+	// After asks for Result.Watch. It is the cursor that Resolver.Changes returned last. A cached answer that is older than the
+	// cursor is fetched again. It may be nil.
+	After *Cursor
+
 	byHash bool // for privacy: query by hash, and send the identifier only if the country has the record
 
 	began generation // of the record, when its fetch began

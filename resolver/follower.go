@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file follows the log of a country in Options.Follow. Each poll verifies the newest checkpoint and its witness
+// This file follows the log of a country. Each poll verifies the newest checkpoint and its witness
 // quorum, and then reads and verifies the leaves up to that checkpoint. answercache_follow.go applies the result to
 // cached answers.
 
@@ -35,6 +35,7 @@ type follower struct {
 	country registry.Country
 	erased  func(subject merkle.Key) // deletes a cached answer and history
 	slot    uint32                   // index in store.versions; incremented with each new state, to invalidate stamps
+	cancel  func()                   // ends run
 
 	state  atomic.Pointer[followed]
 	wanted atomic.Int64 // the earliest leaf position that a lookup needs before the table's start; 0 if none
@@ -58,14 +59,17 @@ func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(
 	return w
 }
 
-// FollowLag returns, for each country in Options.Follow, how long ago its log was last read to the end. That is usually less than
-// three seconds. Beyond Options.Refresh, the country's answers expire as if it were not followed.
-func (r *Resolver) FollowLag() map[registry.Country]time.Duration {
-	lags := map[registry.Country]time.Duration{}
-	for country, w := range r.fetcher.followers {
-		lags[country] = max(r.options.Now().Sub(w.state.Load().polled), 0) // the clock may have been set back
-	}
-	return lags
+// start polls in the background, until stop is called or the resolver is closed.
+func (w *follower) start() {
+	ctx, cancel := context.WithCancel(w.fetcher.runner.Context())
+	w.cancel = cancel
+	w.fetcher.runner.Go(func(context.Context) { w.run(ctx) })
+}
+
+// stop also invalidates the stamps of the answers that the follower has extended.
+func (w *follower) stop() {
+	w.cancel()
+	w.fetcher.store.versions[w.slot].Add(1)
 }
 
 // run polls until ctx ends.
@@ -156,6 +160,7 @@ func (f *followed) continuesAt(c proof.Checkpoint, trusted trustVersion) bool {
 func (w *follower) publish(state *followed) {
 	w.state.Store(state)
 	w.fetcher.store.versions[w.slot].Add(1)
+	w.fetcher.followers.announce()
 }
 
 func (w *follower) add(table *follow.Table, leaves follow.Range) {
@@ -178,8 +183,8 @@ func (w *follower) want(position int64) {
 	}
 }
 
-// backfill reads one batch of the leaves before the table's start, if a lookup has requested them. This makes answers
-// on disk usable again soon after a restart. A resolver without such answers reads no old leaves.
+// backfill reads one batch of the leaves before the table's start, if a lookup or a cursor has requested them. This makes
+// answers on disk usable again soon after a restart. A resolver without such answers reads no old leaves.
 func (w *follower) backfill(ctx context.Context) error {
 	state := w.state.Load()
 	wanted := w.wanted.Load()
@@ -200,5 +205,6 @@ func (w *follower) backfill(ctx context.Context) error {
 		return failure
 	}
 	w.add(state.table, found.leaves)
+	w.fetcher.followers.announce()
 	return nil
 }

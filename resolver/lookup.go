@@ -33,7 +33,7 @@ type lookup struct {
 	signers    *proof.Trust
 	zone       *Zone // the root zone, which lists each country's keys; may be nil
 	trustsFile bool  // signers come from a trust file, not from the root zone
-	followed   bool  // the country is in Options.Follow
+	followed   bool  // the country's log is followed
 
 	// These are shared with other lookups.
 	options      *Options

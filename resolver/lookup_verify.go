@@ -31,7 +31,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 
 	// Refuse a log that is known to have forked. Bundles that were prefetched together run the shared checks only once.
 	shared := l.sharedChecksOf(b)
-	_, err = shared.noFork.run(l, func() (struct{}, error) {
+	_, err = shared.noFork.run(&l.cache, func() (struct{}, error) {
 		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
 	})
 	if err != nil {
@@ -70,7 +70,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	}
 
 	// Check that the log extends the earlier checkpoints, that no count has fallen, and that no removed key was used.
-	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.checkCheckpoint(ctx, b.Sealed(), a.Checkpoint) })
+	l.restarted, err = shared.restarted.run(&l.cache, func() (string, error) { return l.checkCheckpoint(ctx, b.Sealed(), a.Checkpoint) })
 	if err != nil {
 		return nil, l.cache.saveEvidence(err, l.signers)
 	}

@@ -328,7 +328,7 @@ func (r *prefetcher) request(country registry.Country, g *group, reg Registry, i
 		return err
 	}
 
-	g.shared = remote.state.proved.newSharedChecks(g.head, reg.Signers)
+	g.shared = remote.state.proved.seal.checksOf(g.head, reg.Signers, remote.cache.of)
 	g.parts = make(map[registry.ID]prefetched, len(texts))
 	for i, text := range texts {
 		g.parts[ids[i]] = prefetched{g, text, generations[i]}

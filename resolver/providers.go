@@ -75,6 +75,7 @@ func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []logg
 		provider, err := r.answers.get(ctx, s.Provider.Country(), s.Provider, q, r.options.Refresh)
 		if e, ok := errors.AsType[*Error](err); ok && withheldFor[e.Kind] != "" {
 			withhold(s, withheldFor[e.Kind])
+			a.Watch = nil
 			continue
 		}
 		if err != nil {
@@ -82,7 +83,7 @@ func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []logg
 		}
 
 		abroad := s.Provider.Country() != a.country
-		acceptance.apply(s, &provider.Result, abroad)
+		acceptance.apply(s, &provider.Result, abroad, r.fetcher.countries.passed)
 
 		// The result now rests on several proofs, and is only as fresh as the oldest.
 		if abroad {
@@ -93,6 +94,7 @@ func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []logg
 		}
 		a.Proof.AsOf = min(a.Proof.AsOf, provider.Proof.AsOf)
 		a.Proof.Stale = a.Proof.Stale || provider.Proof.Stale
+		a.Watch = joinWatch(a.Watch, provider.Watch)
 	}
 	return nil
 }
@@ -114,10 +116,10 @@ func acceptanceOf(index int, s proof.Strand) loggedAcceptance {
 }
 
 // apply checks the statement against the provider's proved record, and sets the strand's endpoints or why it has none.
-func (f loggedAcceptance) apply(s *wire.Strand, provider *Result, abroad bool) {
+func (f loggedAcceptance) apply(s *wire.Strand, provider *Result, abroad bool, passed registry.Memory) {
 	record := provider.content()
 	var accepted *registry.AcceptanceState
-	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {
+	if statement, err := registry.ParseAcceptanceRemembering([]byte(f.Statement), passed); err == nil {
 		logged := registry.Logged{Time: f.Logged, Abroad: abroad, Carried: f.Carried}
 		if provider.keyring().Counts(statement, logged) { // signed by a key that was valid when it was logged
 			accepted = &registry.AcceptanceState{Accepted: statement.Accepted}

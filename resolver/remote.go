@@ -82,14 +82,14 @@ func (r *remote) senderOf(request *http.Request) http.RoundTripper {
 	switch {
 	case strings.HasSuffix(request.URL.Path, wire.PathBundles):
 		sender.Kind = transport.Bulk
-		return withKnownSize{r.cache, sender} // no retry after a 429: each lookup then fetches its own bundle
+		return withKnownSize{r.cache, &r.state.proved.knownSize, sender} // no retry after a 429: each lookup then fetches its own bundle
 	case asksToWait(request):
 		sender.Kind = transport.Waiting
 		if sender.Silence > 0 {
 			sender.Silence += wire.MaxWait
 		}
 	}
-	return transport.WithinQuota{Node: sender.Node, Next: withKnownSize{r.cache, sender}}
+	return transport.WithinQuota{Node: sender.Node, Next: withKnownSize{r.cache, &r.state.proved.knownSize, sender}}
 }
 
 // withKnownSize adds the stored checkpoint's size to bundle requests, so that the response includes a consistency proof
@@ -97,13 +97,22 @@ func (r *remote) senderOf(request *http.Request) http.RoundTripper {
 // further requests.
 type withKnownSize struct {
 	cache countryStore
+	known *memo[int64]
 	next  http.RoundTripper
+}
+
+func (w withKnownSize) size() int64 {
+	if !w.cache.of.exclusive {
+		return w.cache.knownSize()
+	}
+	size, _ := w.known.run(&w.cache, func() (int64, error) { return w.cache.knownSize(), nil })
+	return size
 }
 
 func (w withKnownSize) RoundTrip(request *http.Request) (*http.Response, error) {
 	if path := request.URL.Path; strings.HasSuffix(path, wire.SuffixBundle) || strings.HasSuffix(path, wire.PathBundles) {
 		request = request.Clone(request.Context())
-		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(w.cache.knownSize(), 10))
+		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(w.size(), 10))
 	}
 	return w.next.RoundTrip(request)
 }

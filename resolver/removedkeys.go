@@ -54,7 +54,7 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 		before = held.Policy().Accreditation
 	}
 
-	removed, err := shared.removed.run(l, func() (rollback.RemovedKeys, error) {
+	removed, err := shared.removed.run(&l.cache, func() (rollback.RemovedKeys, error) {
 		return l.cache.recordRemovals(ctx, policies, before)
 	})
 	if err != nil || len(removed) == 0 {

@@ -19,6 +19,10 @@ type Options struct {
 	// reveal a fork or a rollback of a log. Default: NewMemory(DefaultAnswers), which is lost on restart.
 	Cache Cache
 
+	// ExclusiveCache promises that no other Resolver or process writes Cache. Lookups under one checkpoint then compare it with
+	// the stored one only once. It is implied if Cache is nil.
+	ExclusiveCache bool
+
 	// MaxAge is the greatest age of a result, measured from its seal: the timestamp that the registry has signed into
 	// its log. Default and at most: proof.MaxAge, 5 minutes.
 	// An idle registry seals once a minute, so with a MaxAge below a minute, calls often fail with Stale.
@@ -31,8 +35,13 @@ type Options struct {
 	// Follow lists the countries whose logs the resolver polls every 2 s, until Close. A cached answer from such a
 	// country is dropped as soon as the log shows a change to anything that it depends on. Otherwise it is used for up
 	// to a day, and its Proof names the newest checkpoint whose leaves are all verified. If the log cannot show whether
-	// an answer is current, Refresh applies as usual. Each country takes up to 80 MB of memory. See Resolver.FollowLag.
+	// an answer is current, Refresh applies as usual. Each country takes up to 90 MB of memory. See Resolver.FollowLag
+	// and Resolver.Changes.
 	Follow []registry.Country
+
+	// FollowListed replaces Follow by a list that can change, such as the countries of the root zone. It is called every 2 s, and
+	// may be nil.
+	FollowListed func() []registry.Country
 
 	// MaxStale is the maximum age of a result during an outage, that is, while requests to its country fail with
 	// Unreachable or Stale. Such a result has Proof.Stale set. The default and minimum is MaxAge. The maximum is
@@ -102,6 +111,7 @@ func New(trust Trust, o Options) *Resolver {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Cache == nil {
 		o.Cache = NewMemory(DefaultAnswers)
+		o.ExclusiveCache = true
 	}
 	if o.Transport == nil {
 		o.Transport = outbound.Failover(client.NewTransport())
@@ -112,9 +122,9 @@ func New(trust Trust, o Options) *Resolver {
 	o.Now = wallClock(o.Now)
 	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
 
-	s := newStore(o.Cache)
+	s := newStore(o.Cache, o.ExclusiveCache)
 	runner := flight.NewRunner()
-	f := &fetcher{options: o, store: s, runner: runner, countries: newCountries(runner, o.Now),
+	f := &fetcher{options: o, store: s, runner: runner, countries: newCountries(runner, o.Now), followers: newFollowers(),
 		historyCache: newHistoryCache(sharedHistoryBytes, passportHistoryBytes)}
 	answers := newAnswerCache(trust, f)
 	answers.startFollowers()

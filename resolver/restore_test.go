@@ -185,7 +185,7 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 // refused until the restored registry has three policies again.
 func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 	t.Parallel()
-	s := newStore(NewMemory(0)).forCountry(rogue.Country, nil)
+	s := newStore(NewMemory(0), false).forCountry(rogue.Country, nil)
 	signer := testkit.Key()
 	key := func() jws.Multikey { return testkit.Key().Public().Multikey() }
 	first, stolen, next, successor := key(), key(), key(), key()

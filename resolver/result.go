@@ -60,6 +60,11 @@ type Result struct {
 	// combines them, and has the oldest of their times. Proofs is nil if the record has no such provider.
 	Proofs map[registry.ID]Proof `json:"-"`
 
+	// Watch has the tokens of all that the result depends on: the record, its public strands and their providers. From Query.After
+	// on, Resolver.Changes lists one of them whenever the log changes the result. Watch is nil if that cannot be promised: the result
+	// is stale, partial, absent, an earlier version, or older than the cursor, or one of its countries is not followed.
+	Watch []string `json:"-"`
+
 	// Refused has the errors of nodes that gave a wrong answer in this call, before another gave a good one.
 	Refused []error `json:"-"`
 

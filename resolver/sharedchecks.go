@@ -1,15 +1,18 @@
 package resolver
 
 import (
+	"sync"
 	"sync/atomic"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // sharedChecks memoises the checks that do not depend on a record. A bundle (the proof of a record) begins with the log's
 // signed checkpoint and the country's policy. Bundles that were prefetched in one request, a group, have the same checkpoint
-// and policy. They share one sharedChecks, so each check runs once for the group.
+// and policy. They share one sharedChecks, so each check runs once for the group. With Options.ExclusiveCache, so do all
+// bundles under one seal.
 type sharedChecks struct {
 	*proof.Verifier
 	noFork    memo[struct{}]             // checks that there is no evidence of a fork
@@ -17,16 +20,39 @@ type sharedChecks struct {
 	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 
-func (p *provedState) newSharedChecks(b *proof.Bundle, signers *proof.Trust) *sharedChecks {
-	return &sharedChecks{Verifier: p.log.verifierOf(b.Sealed(), signers)}
+// sealCache has the checks of a country's latest seal, so that the log's and witnesses' signatures are verified only once.
+type sealCache struct {
+	passed registry.Memory
+
+	mu      sync.Mutex
+	sealed  proof.Sealed
+	signers *proof.Trust
+	checks  *sharedChecks
 }
 
-// sharedChecksOf returns the checks of b's prefetch group, or new ones if b was fetched alone.
+// checksOf returns the checks of b's seal. A memo does not see what other processes write. So unless the store is exclusive, each
+// call returns empty memos.
+func (c *sealCache) checksOf(b *proof.Bundle, signers *proof.Trust, s *store) *sharedChecks {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.sealed != b.Sealed() || c.signers != signers {
+		c.sealed = b.Sealed()
+		c.signers = signers
+		c.checks = &sharedChecks{Verifier: proof.NewVerifier(c.sealed, signers).Remembering(c.passed)}
+	}
+	if s.exclusive {
+		return c.checks
+	}
+	return &sharedChecks{Verifier: c.checks.Verifier}
+}
+
+// sharedChecksOf returns the checks of b's prefetch group, or those of its seal if b was fetched alone.
 func (l *lookup) sharedChecksOf(b *proof.Bundle) *sharedChecks {
 	if b == l.prefetchedBundle {
 		return l.prefetchedGroup.shared
 	}
-	return l.proved.newSharedChecks(b, l.signers)
+	return l.proved.seal.checksOf(b, l.signers, l.store)
 }
 
 // memo caches the result of a successful check, until this process writes a value of the Cache that the check has read.
@@ -38,17 +64,17 @@ type success[T any] struct {
 	stamp  Stamp // the versions of the Cache values that the check has read
 }
 
-// run returns the cached result if that is still valid, and otherwise calls do. do must read through l.cache, so that its
+// run returns the cached result if that is still valid, and otherwise calls do. do must read through cache, so that its
 // reads are recorded. Errors are not cached.
-func (c *memo[T]) run(l *lookup, do func() (T, error)) (_ T, err error) {
-	if p := c.last.Load(); p != nil && l.store.unchanged(&p.stamp) {
+func (c *memo[T]) run(cache *countryStore, do func() (T, error)) (_ T, err error) {
+	if p := c.last.Load(); p != nil && cache.of.unchanged(&p.stamp) {
 		return p.result, nil
 	}
 
 	p := new(success[T])
-	l.cache.stamp = &p.stamp
+	cache.stamp = &p.stamp
 	p.result, err = do()
-	l.cache.stamp = nil
+	cache.stamp = nil
 
 	if err == nil {
 		c.last.Store(p)

@@ -30,7 +30,7 @@ func TestFollowedAnswerAgesDuringSuspend(t *testing.T) {
 	// Only a poll after the fetch extends the answer.
 	fetched := time.Now()
 	testkit.Eventually(t, "a poll", func() bool {
-		return f.resolver.fetcher.followers[rogue.Country].state.Load().polled.After(fetched)
+		return f.resolver.fetcher.followers.of(rogue.Country).state.Load().polled.After(fetched)
 	})
 	var stamp Stamp
 	rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), Query{Stamp: &stamp}))

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"sync/atomic"
 
+	"github.com/maypok86/otter/v2"
+
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 )
@@ -16,10 +18,12 @@ type localState struct {
 	state   *state.Store
 	index   atomic.Pointer[indexHeader]  // caches the header Dcann-Index: the applied Raft index
 	sealed  atomic.Pointer[sealedHeader] // caches the header Dcann-Sealed: the size of the published transparency log
+
+	consistencyProofs *otter.Cache[logGrowth, string] // caches the header Dcann-Growth
 }
 
 func newLocalState(shared *sharedState, cl Cluster, st *state.Store) *localState {
-	s := &localState{sharedState: shared, cluster: cl, state: st}
+	s := &localState{sharedState: shared, cluster: cl, state: st, consistencyProofs: newConsistencyProofs()}
 	s.index.Store(new(indexHeader))
 	return s
 }

@@ -15,8 +15,9 @@ info:
     In the response, each **strand** points to one kind of data in one vault. The passport's holder gives a company
     access to that data by signing a **grant**. The registry never sees the data or the grant.
 
-    Two kinds of server offer this API. A **node** belongs to one country's registry and supports every operation. A
-    **resolver** supports only lookups, but covers all countries and verifies each result against the registry's public log.
+    Two kinds of server offer this API. A **node** belongs to one country's registry and takes writes. A
+    **resolver** supports only lookups and a feed of changes, but covers all countries and verifies each result against the
+    registry's public log.
 
     Reads need no account or API key. To write, sign a JWT and send it to any node. For example, a provider registers
     its endpoint with `POST /v1/operations`.
@@ -101,7 +102,7 @@ info:
 
     Each address can request the metrics 2 times a second. It can also have at most the following in progress at once:
 
-    - 32 event streams
+    - 32 event streams, or requests for changes at a resolver
     - 2 batches of operations
     - 8 batch lookups
     - 32 pages of histories or organisations
@@ -153,7 +154,7 @@ info:
     | Extension | Meaning |
     | --- | --- |
     | `x-dcann-resolver: also` | Resolvers support this operation too, for all countries |
-    | `x-dcann-resolver: only` | Only resolvers return this response, header or field |
+    | `x-dcann-resolver: only` | Only resolvers support this operation, or return this response, header or field |
     | `x-dcann-node: always` | Nodes always send this header, but resolvers may omit it |
 
     By default, a resolver may return a record from its cache, which is about a minute old. With `consistency=linearizable`,
@@ -330,6 +331,7 @@ paths:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/hint"
+        - $ref: "#/components/parameters/watchAfter"
       requestBody:
         required: true
         description: The identifiers. At most 1 MiB.
@@ -374,6 +376,7 @@ paths:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/hint"
+        - $ref: "#/components/parameters/watchAfter"
       requestBody:
         required: true
         description: The identifiers. At most 1 MiB.
@@ -402,6 +405,66 @@ paths:
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/changes:
+    get:
+      tags: [reading]
+      operationId: getChanges
+      x-dcann-resolver: only
+      summary: Find out which records have changed
+      description: |
+        Lists what has changed since a cursor in the countries that the resolver follows (`dcann resolver --follow`). The
+        resolver verifies the list against each registry's signed log, so a node cannot leave a change out. If there is nothing
+        new, the request waits for up to 10 seconds.
+
+        To keep your own copy of some records, repeat these steps in one worker:
+
+        1. Send this request. In one transaction, store `cursor` and `asOf`, and mark a record as dirty if one of its tokens is in
+           `changed` or belongs to a country in `recheck`.
+        2. Look up some dirty records with `POST /v1/resolve?after=CURSOR`. A result with `watch` is clean, and `watch` has its
+           tokens. Retry any other result later, with growing pauses.
+        3. Look up each record again after a day.
+
+        A clean record includes every logged change up to the oldest `asOf` of its tokens' countries. Use it only while that time
+        is less than 90 seconds old.
+      parameters:
+        - name: after
+          in: query
+          description: >-
+            The `cursor` of the previous response. It works at any resolver that trusts the same keys, and you can send it
+            again if a response is lost. Without it, `recheck` lists all followed countries.
+          schema: {$ref: "#/components/schemas/ChangesCursor"}
+        - name: wait
+          in: query
+          description: Set to `false` to get a response at once, even if there is nothing new.
+          schema: {type: boolean, default: true}
+      responses:
+        "200":
+          description: The changes since the cursor.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json:
+              examples:
+                firstChanges: {$ref: "#/components/examples/FirstChanges"}
+                laterChanges: {$ref: "#/components/examples/LaterChanges"}
+              schema: {$ref: "#/components/schemas/Changes"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404":
+          description: The server is a node, or a resolver that follows no country.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+          content:
+            application/problem+json:
+              examples:
+                notFollowing: {$ref: "#/components/examples/NotFollowing"}
+              schema: {$ref: "#/components/schemas/Problem"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
@@ -1866,6 +1929,12 @@ components:
         The country where you expect the passport to be. A resolver tries it first if one of the passport's earlier countries
         has left the federation. Nodes ignore this parameter.
       schema: {type: string, pattern: "^[a-z]{2}$"}
+    watchAfter:
+      name: after
+      in: query
+      description: >-
+        The latest `cursor` from `GET /v1/changes`. It adds `watch` to the results. Nodes reject this parameter.
+      schema: {$ref: "#/components/schemas/ChangesCursor"}
     noCache:
       name: noCache
       in: query
@@ -3575,9 +3644,49 @@ components:
           description: The HTTP status of this lookup. Only resolvers return 403, 409, 429 and 502.
         record: {$ref: "#/components/schemas/Record", description: "The record, if the lookup succeeded."}
         problem: {$ref: "#/components/schemas/Problem", description: "The error, if the lookup failed."}
+        watch:
+          type: array
+          items: {$ref: "#/components/schemas/Token"}
+          description: >-
+            The tokens of the record, its public strands and their providers. From the cursor in `after` on, `GET /v1/changes`
+            lists one of them whenever this result changes. It is omitted if the result is stale, incomplete or older than the
+            cursor, or if the resolver does not follow all the countries involved.
+          x-dcann-resolver: only
       if: {properties: {status: {const: 200}}}
       then: {required: [record], properties: {id: {$ref: "#/components/schemas/DID"}, record: {}, problem: {not: {}}}}
       else: {required: [problem], properties: {problem: {}, record: {not: {}}}}
+    Token:
+      type: string
+      description: A country code, a colon, and an opaque name for a record or a strand in that country's log.
+      pattern: "^[a-z]{2}:[0-9a-f]{16}$"
+    ChangesCursor:
+      type: string
+      description: An opaque position in the logs of all followed countries. It is safe to put in a URL unchanged.
+      pattern: "^[A-Za-z0-9_-]+$"
+    Changes:
+      type: object
+      description: What has changed since a cursor.
+      required: [changed, recheck, asOf, cursor, more]
+      properties:
+        changed:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/Token"}
+          description: The tokens that have changed. Most belong to other companies' customers.
+        recheck:
+          type: array
+          items: {$ref: "#/components/schemas/Country"}
+          description: >-
+            The countries in which any token may have changed: after a restore, a new policy, root zone or trust file, or if the
+            cursor is too old.
+        asOf:
+          type: object
+          additionalProperties: {$ref: "#/components/schemas/Time"}
+          description: >-
+            For each country whose changes are now all listed, the time that its registry has signed for that point. It stops
+            advancing during an outage. Keep the earlier value of a country that is missing.
+        cursor: {$ref: "#/components/schemas/ChangesCursor", description: The value of `after` for your next requests.}
+        more: {type: boolean, description: Whether further changes are already waiting.}
     BundlePart:
       type: object
       description: >-
@@ -4631,6 +4740,21 @@ components:
             }
           }
         ]
+    FirstChanges:
+      summary: The response to a request without a cursor
+      value: FIRST
+    LaterChanges:
+      summary: One passport has changed
+      value: LATER
+    NotFollowing:
+      summary: A resolver without --follow
+      value:
+        {
+          "type": "about:blank",
+          "title": "Not Found",
+          "status": 404,
+          "detail": "this resolver follows no country, so it knows no changes: run a resolver with --follow all, or with a list of countries"
+        }
     LookupFound:
       summary: A line for a passport that was found
       value:

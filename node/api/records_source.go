@@ -40,7 +40,10 @@ type recordSource interface {
 	// cacheIdleTime returns how long a cached response is kept without a request. 0: as long as there is room.
 	cacheIdleTime() time.Duration
 
-	// lines looks up a batch of ids, and writes a line of NDJSON for each to w. In how, only the fields fresh and hint are set.
+	// changesCursor returns the parameter after of a batch, or nil. The error's kind is Invalid.
+	changesCursor(url.Values) (*resolver.Cursor, error)
+
+	// lines looks up a batch of ids, and writes a line of NDJSON for each to w. In how, only fresh, hint and after are set.
 	// An error means that the response is incomplete.
 	lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation) error
 }
@@ -53,6 +56,7 @@ type lookup struct {
 	fresh   bool             // include every acknowledged write
 	hint    registry.Country // only for a resolver: the country to ask first
 	batch   *resolver.Batch  // only for a resolver; can be nil
+	after   *resolver.Cursor // only for a resolver: asks for the tokens to watch; can be nil
 
 	// unmarked says that the response has keys, and that stock clients would not see that it is stale.
 	unmarked bool
@@ -119,6 +123,13 @@ func (o nodeRecords) version(want lookup) (*state.View, error) {
 func (o nodeRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
 
 func (nodeRecords) cacheIdleTime() time.Duration { return nodeCacheIdleTime }
+
+func (nodeRecords) changesCursor(q url.Values) (*resolver.Cursor, error) {
+	if q.Has(wire.ParamAfter) {
+		return nil, invalid("%s: a node has no cursor of changes: send this request to the resolver that gave you the cursor", wire.ParamAfter)
+	}
+	return nil, nil
+}
 
 func (o nodeRecords) lines(b batchResolver, c echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Reservation) error {
 	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))

@@ -59,11 +59,15 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(r, wire.ParamHint)
+	q, fresh, err := readQuery(r, wire.ParamHint, wire.ParamAfter)
 	if err != nil {
 		return err
 	}
 	hint, err := parseHint(q)
+	if err != nil {
+		return err
+	}
+	after, err := s.records.changesCursor(q)
 	if err != nil {
 		return err
 	}
@@ -113,7 +117,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		out = &arrayStream{stream: w}
 	}
 	// On a node, lines calls resolveAll below. A resolver has its own implementation (resolver_batch.go).
-	return s.records.lines(s, c, ids, lookup{fresh: fresh.consistency == wire.Linearizable, hint: hint}, out, &memory)
+	return s.records.lines(s, c, ids, lookup{fresh: fresh.consistency == wire.Linearizable, hint: hint, after: after}, out, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
@@ -301,7 +305,8 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 	dst = append(dst, `{"id":`...)
 	dst = appendString(dst, did)
 	dst = append(dst, `,"status":200,"record":`...)
-	if a, ok := s.cached(registry.ID(did), asRecord, how.fresh); ok {
+	bypassesCache := how.fresh || how.after != nil // a rendered record has no tokens
+	if a, ok := s.cached(registry.ID(did), asRecord, bypassesCache); ok {
 		dst = append(dst, a.body...)
 		return append(dst, '}', '\n')
 	}
@@ -321,6 +326,9 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 	dst = appendRecord(dst, v, now)
 	if s.shouldCache(id, asRecord) {
 		s.putCached(id, asRecord, newRendered(http.StatusOK, valueJSON, nil, dst[from:], v, now))
+	}
+	if v.Proof != nil && v.Proof.Watch != nil {
+		dst = appendJSON(append(dst, `,"watch":`...), v.Proof.Watch)
 	}
 	return append(dst, '}', '\n')
 }

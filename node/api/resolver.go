@@ -36,6 +36,9 @@ type ResolverConfig struct {
 	// Role is what the JSON form of /readyz calls the server. Default "resolver".
 	Role string
 
+	// Follows says that the Resolver follows countries. Without that, GET /v1/changes is refused.
+	Follows bool
+
 	// Countries returns the countries that the home page lists. It may be nil.
 	Countries func(context.Context) []registry.Country
 
@@ -62,7 +65,7 @@ const (
 )
 
 // NewResolver returns the server of a resolver. It has a node's routes for DID Resolution,
-// records, their keys and bundles, batches and monitoring.
+// records, their keys and bundles, batches and monitoring, and its own route for changes.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	applyDefault(&rc.Deadline, DefaultDeadline)
 	applyDefault(&rc.MaxUnmarkedAge, proof.MaxAge)
@@ -84,6 +87,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.metrics.inUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
 
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
+	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathChangeFeed, p.changes).vary = valueVaryCoding
 	s.registerIndex(p.index)
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, s.notServedByResolver)
@@ -194,7 +198,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 
 	v := viewOf(found)
 	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: incomplete(v),
-		LastEndpoints: found.LastEndpoints, Current: func() bool { return p.Resolver.Current(stamp) }}
+		LastEndpoints: found.LastEndpoints, Watch: found.Watch, Current: func() bool { return p.Resolver.Current(stamp) }}
 	v.Proof.JSON, err = wire.Encode(found.Proof)
 	return v, err
 }
@@ -228,7 +232,7 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result) error {
 // query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.version, Time: w.time, Linearizable: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
-		Miss: func(registry.Country) error { return p.miss(r, w.id) }}
+		After: w.after, Miss: func(registry.Country) error { return p.miss(r, w.id) }}
 }
 
 // withLimit adds the setting that governs a timeout to its message. The lookup has started at began.

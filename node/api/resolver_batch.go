@@ -125,7 +125,9 @@ func (b *fetchedBatch) writeTo(w lineWriter) error {
 		w.withoutDeadline(func() {
 			<-line.done
 			if line.text == nil { // it was not buffered. The cache has its record by now, but an outdated one if the lookup has failed
-				out = b.appendResolved(out, b.request, b.ids[i], lookup{hint: b.how.hint, fresh: b.how.fresh}, b.requestID)
+				alone := b.how
+				alone.batch = nil
+				out = b.appendResolved(out, b.request, b.ids[i], alone, b.requestID)
 			}
 		})
 		out = append(out, line.text...)

@@ -81,7 +81,7 @@ func newTwoCountries(t *testing.T, misses int) *twoCountries {
 	return startTwoCountries(t, misses, backoff)
 }
 
-func startTwoCountries(t *testing.T, misses int, backoff bool) *twoCountries {
+func startTwoCountries(t *testing.T, misses int, backoff bool, follow ...registry.Country) *twoCountries {
 	b, lines := new(twoCountries), "quorum none\n"
 	for code, slot := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
 		key := testkit.Key()
@@ -98,13 +98,13 @@ func startTwoCountries(t *testing.T, misses int, backoff bool) *twoCountries {
 	}
 
 	b.trust.Store(rogue.Must(proof.ParseTrust([]byte(lines))))
-	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Backoff: backoff, Transport: memnet.Transport(),
+	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Backoff: backoff, Follow: follow, Transport: memnet.Transport(),
 		Now: func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }})
 	t.Cleanup(r.Close)
 
 	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
 	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true},
-		ResolverConfig{Resolver: r, MissesPerSecond: misses},
+		ResolverConfig{Resolver: r, MissesPerSecond: misses, Follows: follow != nil},
 		slog.New(slog.NewTextHandler(b.resolver.log, nil))))
 	b.resolver.serve(nil)
 	return b

@@ -23,21 +23,12 @@ import (
 // A resolver follows three countries through a random history. After each step, all its answers must equal those of a resolver that
 // fetches each time, with their proofs. SEED chooses the history.
 func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
-	// The resolver's shared compressor makes channels on its first use, which must not belong to the bubble.
-	outside := newNetwork(t)
-	outside.resolve(outside.newResolver(), outside.xa.createPassport(), noError)
-
+	useCompressorOutsideBubble(t)
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newFollowedHistory(t)
+		h := newFollowedHistory(t, (*followedHistory).compareAnswers)
 		defer h.turn.Unlock()
 
-		steps := slices.Repeat([]func(){h.updateAndRecover, h.acceptOrWithdraw, h.acceptOrWithdraw, h.changeProvider, h.restart}, 3)
-		steps = append(steps, h.suspend, h.rename, h.revoke, h.move, h.erase, h.changePolicy, h.logZone, h.changeTrust, h.restore)
-		h.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
-		for _, step := range steps {
-			step()
-			h.check()
-		}
+		h.runSteps()
 
 		const typesInUse = 17 // all but those of credentials, which are reserved
 		if types := h.leafTypes(); len(types) != typesInUse {
@@ -49,14 +40,23 @@ func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
 	})
 }
 
+// The resolver's shared compressor makes channels on its first use, which must not belong to a bubble.
+func useCompressorOutsideBubble(t *testing.T) {
+	outside := newNetwork(t)
+	outside.resolve(outside.newResolver(), outside.xa.createPassport(), noError)
+}
+
+var followedCountries = []registry.Country{"xa", "xb", "xc"}
+
 // followedHistory has passports of xa, each with a strand at a provider in xa and one at a provider in xb.
 type followedHistory struct {
 	*network
 	random     *rand.Rand
 	providers  []*org // of xa and of xb
 	holders    []followedHolder
-	ids        []registry.ID // all that are looked up
-	formerLogs string        // lines of the trust file
+	ids        []registry.ID          // all that are looked up
+	formerLogs string                 // lines of the trust file
+	observe    func(*followedHistory) // runs after each change is published
 
 	turn                 sync.Mutex // held by the test while it changes the network
 	cache                resolver.Cache
@@ -74,8 +74,9 @@ func (p followedHolder) current() *registry.Record {
 	return p.record(p.strands[0].Digest, p.strands[1].Digest)
 }
 
-func newFollowedHistory(t *testing.T) *followedHistory {
+func newFollowedHistory(t *testing.T, observe func(*followedHistory)) *followedHistory {
 	h := &followedHistory{network: foundNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)), cache: resolver.NewMemory(100)}
+	h.observe = observe
 	h.turn.Lock()
 	h.providers = []*org{h.xa.createProvider("Near"), h.xb.createProvider("Far")}
 	h.ids = []registry.ID{h.providers[0].id}
@@ -110,7 +111,18 @@ func (h *followedHistory) newHolder(providers ...*org) followedHolder {
 	return p
 }
 
-// check lets every answer expire that is not extended, lets the resolver poll, and compares all answers.
+// runSteps runs each kind of step, in a random order.
+func (h *followedHistory) runSteps() {
+	steps := slices.Repeat([]func(){h.updateAndRecover, h.acceptOrWithdraw, h.acceptOrWithdraw, h.changeProvider, h.restart}, 3)
+	steps = append(steps, h.suspend, h.rename, h.revoke, h.move, h.erase, h.changePolicy, h.logZone, h.changeTrust, h.restore)
+	h.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+	for _, step := range steps {
+		step()
+		h.check()
+	}
+}
+
+// check lets every answer expire that is not extended, publishes, and lets the resolvers run.
 func (h *followedHistory) check() {
 	h.advance(resolver.DefaultRefresh)
 	for _, fx := range h.all() {
@@ -119,6 +131,11 @@ func (h *followedHistory) check() {
 
 	h.turn.Unlock()
 	defer h.turn.Lock()
+	h.observe(h)
+}
+
+// compareAnswers lets the resolver poll, and compares all its answers with fresh ones.
+func (h *followedHistory) compareAnswers() {
 	time.Sleep(2 * time.Second)
 	synctest.Wait()
 
@@ -152,7 +169,10 @@ func (h *followedHistory) answer(r *resolver.Resolver, id registry.ID) string {
 	if found == nil {
 		return string(kind)
 	}
+	return fmt.Sprintf("%s %s", kind, h.text(found))
+}
 
+func (h *followedHistory) text(found *resolver.Result) string {
 	// No resolver fetches the keys of a provider in bad standing. It shows that provider's acceptance only if it has them anyway.
 	for i, s := range found.Strands {
 		if strings.HasPrefix(string(s.Withheld), "provider-") {
@@ -161,7 +181,7 @@ func (h *followedHistory) answer(r *resolver.Resolver, id registry.ID) string {
 	}
 	text, err := wire.Encode(found)
 	must(h.t, err)
-	return fmt.Sprintf("%s %s", kind, text)
+	return string(text)
 }
 
 // awaitFinal passes a recovery window. The answers are young when it ends, so they are not fetched again for their age.
@@ -194,7 +214,7 @@ func (h *followedHistory) restart() {
 	if h.following != nil {
 		h.following.Close()
 	}
-	h.following = resolver.New(h, resolver.Options{Cache: h.cache, Now: h.clock, Follow: []registry.Country{"xa", "xb", "xc"}})
+	h.following = resolver.New(h, resolver.Options{Cache: h.cache, Now: h.clock, Follow: followedCountries})
 	h.t.Cleanup(h.following.Close)
 	synctest.Wait()
 }

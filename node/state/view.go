@@ -70,6 +70,7 @@ type ProofView struct {
 	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
 
 	LastEndpoints []registry.Endpoint // of a deactivated organisation
+	Watch         []string            // see resolver.Result.Watch
 }
 
 // StrandView is a strand: a part of a person's data that one provider stores. The Disclosure is the clear text that describes

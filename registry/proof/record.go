@@ -97,7 +97,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 		return v.close(s, e, under)
 	}
 
-	op, err := s.history.Parse([]byte(e.JWS + "~"))
+	op, err := s.history.ParseRemembering([]byte(e.JWS+"~"), v.memory)
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,7 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	record := v.answer.Record(passport)
 	moved := record.arrivals > 0 || record.Status() == registry.Moved
 	if proved.Opening.Count > 0 && (p.Last != nil || !moved) {
-		err = s.hear(p, record.history.Lineage(), v.log.country, proved, provider.history)
+		err = v.hear(&s, p, record.history.Lineage(), proved, provider.history)
 	} else if p.Last != nil || p.Chain != nil {
 		err = wrong("the bundle has a statement of its provider, and the map has none")
 	}
@@ -123,14 +123,13 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	return s, nil
 }
 
-// hear checks the last statement of the provider. It sets Accepted if the statement stands. provider is nil
+// hear checks the last statement of the provider. It sets s.Accepted if the statement stands. provider is nil
 // if its keys are not known.
-func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Country, proved *Subject,
-	provider *registry.Replay) error {
+func (v *verifier) hear(s *Strand, p *Placement, passport *registry.Lineage, proved *Subject, provider *registry.Replay) error {
 	if p.Last == nil || p.Chain == nil {
 		return wrong("the last statement of its provider is missing")
 	}
-	a, err := registry.ParseAcceptance([]byte(p.Last.JWS))
+	a, err := registry.ParseAcceptanceRemembering([]byte(p.Last.JWS), v.memory)
 	if err != nil {
 		return err
 	}
@@ -148,7 +147,7 @@ func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Co
 
 	s.Last = a
 	s.Logged = p.Last.Time
-	s.How = passport.Logged(a, here, p.Last.Time)
+	s.How = passport.Logged(a, v.log.country, p.Last.Time)
 
 	if provider == nil {
 		return nil

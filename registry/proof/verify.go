@@ -66,11 +66,18 @@ type Verifier struct {
 	sealed Sealed
 	trust  *Trust
 	open   func() (*opened, error)
+	memory registry.Memory // may be nil
 }
 
 // NewVerifier returns the Verifier of a seal. It checks nothing yet.
 func NewVerifier(s Sealed, trust *Trust) *Verifier {
-	return &Verifier{s, trust, sync.OnceValues(func() (*opened, error) { return s.open(trust) })}
+	return &Verifier{sealed: s, trust: trust, open: sync.OnceValues(func() (*opened, error) { return s.open(trust) })}
+}
+
+// Remembering returns a copy of the Verifier that does not repeat the checks of operations and acceptances that m knows.
+func (under Verifier) Remembering(m registry.Memory) *Verifier {
+	under.memory = m
+	return &under
 }
 
 // VerifyAt returns what the function VerifyAt does, also for a bundle under another seal.
@@ -92,6 +99,7 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 
 	v := newVerifier(c, b.Seal, trust, known)
 	v.home = home
+	v.memory = under.memory
 	switch err := v.all(b); {
 	case err != nil && unsigned != nil: // without ErrNoQuorum: absent witnesses do not excuse a false bundle
 		return nil, fmt.Errorf("%v; and %w", unsigned, err)
@@ -108,9 +116,10 @@ type verifier struct {
 	seal     Seal
 	trust    *Trust
 	home     registry.Home
-	before   Known    // can be nil
-	policies policies // nil if the bundle does not prove them
-	closings []closed // of the record that is being checked
+	memory   registry.Memory // can be nil
+	before   Known           // can be nil
+	policies policies        // nil if the bundle does not prove them
+	closings []closed        // of the record that is being checked
 }
 
 func newVerifier(c *opened, seal Seal, trust *Trust, known Known) *verifier {

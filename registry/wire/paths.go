@@ -24,6 +24,7 @@ const (
 	PathBundles       = "/v1/bundles"
 	PathBatch         = "/v1/operations/batch"
 	PathEvents        = "/v1/events"
+	PathChangeFeed    = "/v1/changes" // only at a resolver
 	PathOrganisations = "/v1/organisations"
 	PathRegistry      = "/.well-known/dcann-registry"
 	PathLive          = "/livez"
@@ -95,9 +96,10 @@ const StalenessUnknown = "unknown"
 const (
 	ParamConsistency = "consistency" // bounded (default), linearizable or stale
 	ParamMinIndex    = "min_index"   // a Cursor: wait until this node has applied that index
-	ParamAfter       = "after"       // exclusive: a Cursor (events), a seq (history) or next (organisations)
+	ParamAfter       = "after"       // exclusive: a Cursor (events), a seq (history), next (organisations) or Changes.Cursor
 	ParamLimit       = "limit"
 	ParamFollow      = "follow"      // for events: true (default) or false
+	ParamWait        = "wait"        // for a resolver's changes: true (default) or false
 	ParamSeals       = "seals"       // for events: true or false (default)
 	ParamSealed      = "sealed"      // for writes and bundles: true waits for the published seal
 	ParamFrom        = "from"        // for bundles: proof.Query.From

@@ -137,6 +137,9 @@ type ResolveLine struct {
 	Status  int      `json:"status"`
 	Record  *Record  `json:"record,omitzero"`  // if Status is 200
 	Problem *Problem `json:"problem,omitzero"` // otherwise
+
+	// Watch has the tokens of Changes that Record depends on. Only a resolver sends it, and only for a request with ParamAfter.
+	Watch []string `json:"watch,omitzero"`
 }
 
 // OrganisationPage is a page of GET /v1/organisations. Next is the value of ParamAfter for the next page, or

@@ -69,12 +69,15 @@ type Config struct {
 	// then five minutes for key sets and DID documents.
 	Refresh, MaxStale, NodeTimeout time.Duration
 	Follow                         []registry.Country
+	FollowAll                      bool // replaces Follow by all that Server.Countries lists
 
 	HTTP            api.Config    // without Metrics
 	Role            string        // see api.ResolverConfig
 	Deadline        time.Duration // see api.ResolverConfig
 	MissesPerSecond int           // see api.ResolverConfig
 }
+
+func (c Config) follows() bool { return c.FollowAll || len(c.Follow) > 0 }
 
 // DefaultMinFree leaves room for a flush and a compaction.
 const DefaultMinFree = 256 << 20
@@ -135,9 +138,12 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 
 	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
 	options := resolver.Options{
-		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Follow: c.Follow,
+		Cache: s.store, ExclusiveCache: true, Refresh: c.Refresh, MaxStale: c.MaxStale, Follow: c.Follow,
 		Silence: c.NodeTimeout, Timeout: max(resolver.GenerousTimeout, 3*c.NodeTimeout),
 		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
+	}
+	if c.FollowAll {
+		options.FollowListed = func() []registry.Country { return s.countryCodes(context.Background()) }
 	}
 	s.resolver = resolver.New(trust, options)
 
@@ -149,7 +155,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
 		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge, Role: c.Role,
-		Countries: s.countryCodes}, log)
+		Countries: s.countryCodes, Follows: c.follows()}, log)
 	if err != nil {
 		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())
@@ -215,7 +221,7 @@ func (s *Server) Run(ctx context.Context) {
 
 // answerLife returns for how long after its fetch an answer can be of use.
 func (s *Server) answerLife() time.Duration {
-	if len(s.config.Follow) > 0 {
+	if s.config.follows() {
 		return resolver.LongestStale
 	}
 	return max(s.config.MaxStale, proof.MaxAge)

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"encoding/binary"
+	"slices"
 	"sync"
 
 	"github.com/dcann/dcann/registry/merkle"
@@ -15,16 +16,20 @@ type Table struct {
 	mu       sync.RWMutex // Add reads without the lock, since it is the only writer
 	from, to int64
 	barrier  int64
-	changes  map[uint64]int64 // shortKey -> log size just after the subject's last leaf
+	changes  map[ShortKey]int64 // the log size just after the subject's last leaf
+	subjects []ShortKey         // of each leaf from position from on
 }
 
 // NewTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
 func NewTable(capacity int64) *Table {
-	return &Table{capacity: capacity, changes: map[uint64]int64{}}
+	return &Table{capacity: capacity, changes: map[ShortKey]int64{}}
 }
 
-// shortKey truncates a key to save memory. A collision only causes an unnecessary fetch.
-func shortKey(subject merkle.Key) uint64 { return binary.BigEndian.Uint64(subject[:]) }
+// ShortKey is a subject's key, truncated to save memory. A collision only causes an unnecessary fetch.
+type ShortKey uint64
+
+// Shorten returns the ShortKey of a subject.
+func Shorten(subject merkle.Key) ShortKey { return ShortKey(binary.BigEndian.Uint64(subject[:])) }
 
 // Facts returns what the table knows about these subjects.
 func (t *Table) Facts(subjects ...merkle.Key) Facts {
@@ -33,9 +38,27 @@ func (t *Table) Facts(subjects ...merkle.Key) Facts {
 
 	f := Facts{From: t.from, To: t.to, LastBarrier: t.barrier}
 	for _, subject := range subjects {
-		f.LastChange = max(f.LastChange, t.changes[shortKey(subject)])
+		f.LastChange = max(f.LastChange, t.changes[Shorten(subject)])
 	}
 	return f
+}
+
+// Changed returns the subjects that the leaves from position from to to-1 change, sorted, and each once. kept is false if the
+// table does not have all those leaves.
+func (t *Table) Changed(from, to int64) (keys []ShortKey, kept bool) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	if from < t.from || to > t.to {
+		return nil, false
+	}
+
+	for _, key := range t.subjects[from-t.from : to-t.from] {
+		if t.changes[key] > from { // not the subject of a seal or a barrier
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys), true
 }
 
 // Oldest returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
@@ -57,14 +80,22 @@ func (t *Table) insert(r Range) {
 		t.from = r.from()
 		t.to = r.from()
 		clear(t.changes)
+		t.subjects = nil
 	}
-	t.from = min(t.from, r.from())
-	t.to = max(t.to, r.end.Size())
+	if r.from() < t.from {
+		t.subjects = append(make([]ShortKey, t.from-r.from()), t.subjects...)
+		t.from = r.from()
+	}
+	if r.end.Size() > t.to {
+		t.subjects = append(t.subjects, make([]ShortKey, r.end.Size()-t.to)...)
+		t.to = r.end.Size()
+	}
 
 	for i, leaf := range r.leaves {
 		size := r.from() + int64(i) + 1
+		key := Shorten(leaf.Subject())
+		t.subjects[size-1-t.from] = key
 		if changesOnlyItsSubject(leaf.Type()) {
-			key := shortKey(leaf.Subject())
 			t.changes[key] = max(t.changes[key], size)
 		} else if leaf.Type() != merkle.TypeSeal {
 			t.barrier = max(t.barrier, size)
@@ -88,7 +119,7 @@ func changesOnlyItsSubject(t merkle.Type) bool {
 // forgetBefore drops the leaves before position. It builds a new map without the lock, so that readers are not blocked
 // meanwhile.
 func (t *Table) forgetBefore(position int64) {
-	kept := map[uint64]int64{}
+	kept := map[ShortKey]int64{}
 	for key, size := range t.changes {
 		if size > position {
 			kept[key] = size
@@ -97,6 +128,7 @@ func (t *Table) forgetBefore(position int64) {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.subjects = slices.Clone(t.subjects[position-t.from:])
 	t.from = position
 	t.changes = kept
 }

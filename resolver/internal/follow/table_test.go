@@ -62,6 +62,11 @@ func TestTableAgreesWithScan(t *testing.T) {
 			barred := slices.ContainsFunc(since, func(l merkle.Leaf) bool { return l.Type() != merkle.TypeUpdate })
 			covered := span.From <= provedAt && provedAt <= span.To
 
+			if keys, kept := table.Changed(provedAt, max(provedAt, span.To)); kept != covered ||
+				kept && slices.Contains(keys, Shorten(subject(i))) != changed {
+				t.Fatalf("subject %d at %d in %+v: got the keys %x, %t; changed: %t", i, provedAt, span, keys, kept, changed)
+			}
+
 			got := Decide(table.Facts(subject(i)), provedAt)
 			seen[got] = true
 			if (got == Unchanged) != (covered && !changed && !barred) || covered && (got == Changed) != changed {

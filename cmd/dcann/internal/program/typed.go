@@ -150,6 +150,9 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 			return string(country), err
 		}
 	case "follow":
+		if strings.EqualFold(input.Trim(typed), "all") {
+			return "all", nil
+		}
 		country, err := input.Country(typed)
 		return string(country), err
 	case "undo", "version":

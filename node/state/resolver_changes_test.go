@@ -1,0 +1,189 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// A company keeps a table by the rule of docs/recipes/customers.py, through two resolvers, outages and lost responses. Each row
+// that it would use must equal the registries at or after the row's time. SEED chooses the history.
+func TestChangesKeepTableFresh(t *testing.T) {
+	useCompressorOutsideBubble(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := &company{rows: map[registry.ID]*customerRow{}, truth: map[registry.ID][]truth{}, asOf: map[registry.Country]wire.Time{}}
+		c.followedHistory = newFollowedHistory(t, func(*followedHistory) {})
+		defer c.turn.Unlock()
+		c.observe = func(*followedHistory) { c.work() }
+
+		c.runSteps()
+		c.calm = true
+		c.check()
+		if c.used < c.checked/4 || c.resolved > c.checked {
+			t.Errorf("of %d checked rows, %d were usable, after %d lookups", c.checked, c.used, c.resolved)
+		}
+	})
+}
+
+type company struct {
+	*followedHistory
+	second *resolver.Resolver
+	calm   bool // no faults
+
+	cursor resolver.Cursor
+	asOf   map[registry.Country]wire.Time
+	rows   map[registry.ID]*customerRow
+
+	truth                   map[registry.ID][]truth // oldest first
+	checked, used, resolved int
+}
+
+type customerRow struct {
+	record string
+	watch  []string // nil: the row is dirty
+}
+
+// truth is a record as the registries published it.
+type truth struct {
+	at     wire.Time
+	record string
+	whole  bool // it is active, and no restore has lost a part of it
+}
+
+// work runs a few rounds of the company's loop, at random moments between the resolvers' polls.
+func (c *company) work() {
+	if c.second == nil {
+		c.second = resolver.New(c, resolver.Options{Now: c.clock, Follow: followedCountries})
+		c.t.Cleanup(c.second.Close)
+	}
+
+	// A resolver that has proved a lost change withholds that strand. The registry's own state needs one without a past.
+	fresh := resolver.New(c, resolver.Options{Now: c.clock})
+	defer fresh.Close()
+	for _, id := range c.ids {
+		record, _ := c.lookUp(fresh, id, nil)
+		remembered, _ := c.lookUp(c.reference, id, nil)
+		whole := strings.Contains(record, `"status":"active"`) && remembered == record
+		c.truth[id] = append(c.truth[id], truth{wire.Time(registry.MillisOf(c.clock())), record, whole})
+		if c.rows[id] == nil {
+			c.rows[id] = new(customerRow)
+		}
+	}
+
+	if !c.calm && c.random.IntN(6) == 0 {
+		c.setFailure(followedCountries[c.random.IntN(2)], resolver.Unreachable)
+		defer c.clearFailures()
+	}
+	for range 6 {
+		time.Sleep(time.Duration(c.random.IntN(1000)) * time.Millisecond)
+		if c.calm {
+			time.Sleep(2 * time.Second)
+		}
+		synctest.Wait()
+		c.readChanges()
+		c.checkRows()
+		c.resolveDirtyRows()
+		c.checkRows()
+	}
+
+	for _, id := range c.ids {
+		if _, usable := c.usable(id); c.calm && !usable && c.truth[id][len(c.truth[id])-1].whole {
+			c.t.Errorf("without faults, the row of %s is not usable: %+v", id, c.rows[id])
+		}
+	}
+}
+
+func (c *company) anyResolver() *resolver.Resolver {
+	return []*resolver.Resolver{c.following, c.second}[c.random.IntN(2)]
+}
+
+func (c *company) responseIsLost() bool { return !c.calm && c.random.IntN(4) == 0 }
+
+func (c *company) readChanges() {
+	atOnce, cancel := context.WithCancel(c.t.Context())
+	cancel()
+	changes, _ := c.anyResolver().Changes(atOnce, c.cursor)
+	if c.responseIsLost() {
+		return
+	}
+
+	for _, row := range c.rows {
+		if slices.ContainsFunc(row.watch, func(token string) bool {
+			return slices.Contains(changes.Changed, token) || slices.Contains(changes.Recheck, countryOfToken(token))
+		}) {
+			row.watch = nil
+		}
+	}
+	for country, at := range changes.AsOf {
+		c.asOf[country] = at
+	}
+
+	var err error
+	c.cursor, err = resolver.ParseCursor(changes.Cursor)
+	must(c.t, err)
+}
+
+func countryOfToken(token string) registry.Country { return registry.Country(token[:2]) }
+
+func (c *company) resolveDirtyRows() {
+	r := c.anyResolver()
+	for _, id := range c.ids {
+		if row := c.rows[id]; row.watch == nil && !c.responseIsLost() {
+			row.record, row.watch = c.lookUp(r, id, &c.cursor)
+			c.resolved++
+		}
+	}
+}
+
+// lookUp returns a record without the members that change with time alone.
+func (c *company) lookUp(r *resolver.Resolver, id registry.ID, after *resolver.Cursor) (record string, watch []string) {
+	found, err := r.Find(c.t.Context(), string(id), resolver.Query{After: after})
+	if e, failed := errors.AsType[*resolver.Error](err); failed {
+		if found = e.Result; e.Kind != resolver.Gone {
+			return string(e.Kind), nil
+		}
+	}
+
+	found.Proof = resolver.Proof{}
+	found.FinalAt = 0
+	return c.text(found), found.Watch
+}
+
+// usable applies the recipe's rule, and returns the time up to which the row is complete.
+func (c *company) usable(id registry.ID) (asOf wire.Time, _ bool) {
+	now := wire.Time(registry.MillisOf(c.clock()))
+	asOf = now
+	for _, token := range c.rows[id].watch {
+		asOf = min(asOf, c.asOf[countryOfToken(token)])
+	}
+	return asOf, c.rows[id].watch != nil && now-asOf < 90_000
+}
+
+func (c *company) checkRows() {
+	for _, id := range c.ids {
+		c.checked++
+		asOf, usable := c.usable(id)
+		if !usable {
+			continue
+		}
+
+		// The registry had each state until the next one was published.
+		c.used++
+		all := c.truth[id]
+		for len(all) > 1 && all[1].at <= asOf {
+			all = all[1:]
+		}
+		if !slices.ContainsFunc(all, func(t truth) bool { return t.record == c.rows[id].record }) {
+			c.t.Fatalf("as of %s, the table has\n%s\nand the registries had\n%+v", asOf, c.rows[id].record, all)
+		}
+	}
+}

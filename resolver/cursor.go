@@ -1,0 +1,74 @@
+package resolver
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Cursor is a position in the log of each followed country: see Resolver.Changes. It is valid at any resolver that trusts the
+// same keys. The zero Cursor lies before all logs. A Cursor is immutable.
+type Cursor struct {
+	marks map[registry.Country]logMark
+}
+
+// logMark is a checkpoint up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
+type logMark struct {
+	Log  logIdentity
+	Size int64
+	AsOf registry.Millis // orders the marks of different logs
+}
+
+// logIdentity stands for a log, and the keys and root zone that verify it. If it differs, any answer may differ.
+type logIdentity [8]byte
+
+func identityOf(origin string, trusted trustVersion) logIdentity {
+	sum := sha256.Sum256(fmt.Appendf(trusted.signers[:], "%s\n%s", trusted.zone.Text(), origin))
+	return logIdentity(sum[:])
+}
+
+// cursorEntry is the encoding of one country. The text of a Cursor is base64url(cursorFormat ‖ entries ‖ CRC-32).
+type cursorEntry struct {
+	Country [2]byte
+	logMark
+}
+
+const cursorFormat = 1
+
+// String returns the text for ParseCursor, which is safe in a URL. It has 35 characters for each country.
+func (c Cursor) String() string {
+	raw := []byte{cursorFormat}
+	for _, country := range slices.Sorted(maps.Keys(c.marks)) {
+		raw, _ = binary.Append(raw, binary.BigEndian, cursorEntry{[2]byte([]byte(country)), c.marks[country]}) // its size is fixed
+	}
+	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw)))
+}
+
+// ParseCursor reads the text of a Cursor. The error's kind is Invalid.
+func ParseCursor(text string) (Cursor, error) {
+	raw, _ := base64.RawURLEncoding.DecodeString(text)
+	entries := make([]cursorEntry, len(raw)/binary.Size(cursorEntry{}))
+	if len(raw) > 0 {
+		_, _ = binary.Decode(raw[1:], binary.BigEndian, entries)
+	}
+
+	c := Cursor{map[registry.Country]logMark{}}
+	for _, e := range entries {
+		if country, err := registry.ParseCountry(string(e.Country[:])); err == nil && e.Size > 0 {
+			c.marks[country] = e.logMark
+		}
+	}
+
+	// Encoding it again checks all that the steps above have skipped, and the checksum.
+	if c.String() != text {
+		return Cursor{}, errorf(Invalid, "%.24q is not a whole cursor of a resolver's changes: send the last one unchanged, "+
+			"or start again without one", text)
+	}
+	return c, nil
+}

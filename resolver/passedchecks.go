@@ -1,0 +1,29 @@
+package resolver
+
+import (
+	"crypto/sha256"
+
+	"github.com/maypok86/otter/v2"
+)
+
+// passedChecksKept is room for the operations and acceptances of about 100,000 passports. It takes up to 35 MB.
+const passedChecksKept = 1 << 18
+
+// passedChecks is the registry.Memory of a resolver. It makes proving an unchanged record again cheaper.
+type passedChecks struct {
+	cache *otter.Cache[[sha256.Size]byte, struct{}]
+}
+
+func newPassedChecks() passedChecks {
+	return passedChecks{otter.Must(&otter.Options[[sha256.Size]byte, struct{}]{
+		MaximumSize: passedChecksKept,
+		Executor:    func(evict func()) { evict() }, // so that no goroutine outlives the resolver
+	})}
+}
+
+func (p passedChecks) Has(check [sha256.Size]byte) bool {
+	_, passed := p.cache.GetIfPresent(check)
+	return passed
+}
+
+func (p passedChecks) Add(check [sha256.Size]byte) { p.cache.Set(check, struct{}{}) }
