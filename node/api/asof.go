@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -65,7 +65,7 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 
 // markNotFound returns err. If err is a "not found", it also sets the freshness headers, because the absence of a record
 // can be out of date too.
-func (at asOf) markNotFound(c echo.Context, err error) error {
+func (at asOf) markNotFound(c *echo.Context, err error) error {
 	re, isResolution := errors.AsType[*resolutionError](err)
 	didNotFound := isResolution && re.code == wire.DIDNotFound
 	if registry.KindOf(err) == registry.NotFound || didNotFound {

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
@@ -180,7 +180,7 @@ func TestResponsesHaveContentLength(t *testing.T) {
 			a := newRendered(http.StatusOK, valueJSON, vary, make([]byte, size), &state.View{}, 1)
 			headers := 0
 			e := echo.New()
-			e.Any("/", func(c echo.Context) error {
+			e.Any("/", func(c *echo.Context) error {
 				err := new(resolveHandlers).send(c, a, asOf{index: []string{"7"}, staleness: valueUnknown})
 				headers = len(c.Response().Header())
 				return err

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
@@ -191,7 +191,7 @@ func bareHandler(sample answer) http.Handler {
 		}
 	}
 
-	e.GET(wire.PathIdentifiers+"*", func(c echo.Context) error {
+	e.GET(wire.PathIdentifiers+"*", func(c *echo.Context) error {
 		h := c.Response().Header()
 		for name, v := range values {
 			h[name] = v

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -58,9 +58,9 @@ type timedBody struct {
 	memory      *limit.Reservation // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
 }
 
-func newTimedBody(c echo.Context, config *Config) *timedBody {
+func newTimedBody(c *echo.Context, config *Config) *timedBody {
 	return &timedBody{
-		body: c.Request().Body, control: http.NewResponseController(c.Response().Writer),
+		body: c.Request().Body, control: http.NewResponseController(responseOf(c).ResponseWriter),
 		maxSilence: config.BodySilence, silenceLeft: config.BodySilence,
 		timeout: config.BodyTimeout, timeLeft: config.BodyTimeout,
 	}
@@ -101,7 +101,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 // requestBytes, the amount that every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, or that of the memory budget.
-func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {
+func (s *sharedState) readBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {
 	r := c.Request()
 	if r.ContentLength > int64(maxBytes) {
 		return nil, registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
@@ -152,7 +152,7 @@ func quoted(s string) string {
 }
 
 // readSigned checks the media type and the HTTP preconditions of a request that carries a signed object, and reads its body.
-func (s *sharedState) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Reservation) ([]byte, error) {
+func (s *sharedState) readSigned(c *echo.Context, mediaType string, limit int, memory *limit.Reservation) ([]byte, error) {
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -23,14 +23,14 @@ const typicalPartBytes = 5 << 10
 var errPageFull = errors.New("the response page has reached its size limit")
 
 // bundles answers POST /v1/bundles.
-func (s proofHandlers) bundles(c echo.Context) error { return s.serveBundles(c, asNDJSON) }
+func (s proofHandlers) bundles(c *echo.Context) error { return s.serveBundles(c, asNDJSON) }
 
 // bundlesAsJSON answers POST /v1/bundles.json.
-func (s proofHandlers) bundlesAsJSON(c echo.Context) error { return s.serveBundles(c, asPlainJSON) }
+func (s proofHandlers) bundlesAsJSON(c *echo.Context) error { return s.serveBundles(c, asPlainJSON) }
 
 // serveBundles sends the proofs of several records under one checkpoint. That is expensive, so the response is rendered as a
 // page (pages.go): it waits in a queue, and pauses between steps while the machine is overloaded.
-func (s proofHandlers) serveBundles(c echo.Context, as format) error {
+func (s proofHandlers) serveBundles(c *echo.Context, as format) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
@@ -120,7 +120,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
 // policyFrom entries of the policy's history, which the client has already.
-func (s proofHandlers) renderBundles(ctx context.Context, c echo.Context, p *page, ids []registry.ID, policyFrom uint64) error {
+func (s proofHandlers) renderBundles(ctx context.Context, c *echo.Context, p *page, ids []registry.ID, policyFrom uint64) error {
 	p.contentType = valueNDJSON
 	p.body = make([]byte, 0, len(ids)*typicalPartBytes)
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 	"github.com/maypok86/otter/v2"
 
 	"github.com/dcann/dcann/internal/limit"
@@ -107,7 +107,7 @@ func etagOf(body []byte, proved *state.ProofView) string {
 
 // send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not
 // met. This is the hot path, so it only assigns preformatted values.
-func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
+func (s *resolveHandlers) send(c *echo.Context, a *rendered, at asOf) error {
 	notModified := false
 	if a.status == http.StatusOK {
 		var err error
@@ -117,7 +117,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	}
 
 	w := c.Response()
-	h := w.Writer.Header()
+	h := w.Header()
 	// Each header costs time on this path. So two headers are left out: nosniff, which the media types
 	// of these answers do not need, and Content-Length where net/http adds it.
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
@@ -152,7 +152,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 
 // sendLong writes a body that is longer than requestBytes, the memory that every request reserves. It reserves the body's size
 // in addition. Only openapi.yaml and records with many vault endpoints are that long.
-func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
+func (s *resolveHandlers) sendLong(c *echo.Context, a *rendered) error {
 	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	if err := memory.Resize(len(a.body)); err != nil {

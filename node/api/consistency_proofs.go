@@ -4,7 +4,7 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 	"github.com/maypok86/otter/v2"
 
 	"github.com/dcann/dcann/registry/merkle"
@@ -28,7 +28,7 @@ func newConsistencyProofs() *otter.Cache[logGrowth, string] {
 
 // setConsistencyProof sets the header with the consistency proof from the size that the client knows to the checkpoint of b. The
 // header only saves a round trip, so it is left out if anything is wrong. The client then asks for tiles.
-func (s proofHandlers) setConsistencyProof(c echo.Context, b *proof.Bundle) {
+func (s proofHandlers) setConsistencyProof(c *echo.Context, b *proof.Bundle) {
 	known, err := strconv.ParseInt(c.Request().Header.Get(wire.HeaderKnownSize), 10, 64)
 	if err != nil || known < 1 {
 		return
@@ -52,7 +52,7 @@ func (s proofHandlers) setConsistencyProof(c echo.Context, b *proof.Bundle) {
 }
 
 // withConsistencyProof returns a prover that also calls setConsistencyProof.
-func (s proofHandlers) withConsistencyProof(c echo.Context, prove prover) prover {
+func (s proofHandlers) withConsistencyProof(c *echo.Context, prove prover) prover {
 	return func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		b, err := prove(ctx, step)
 		if err == nil {

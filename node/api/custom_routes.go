@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -26,7 +26,7 @@ func (s *Server) HandleFiles(path string, handle func(http.ResponseWriter, *http
 }
 
 func (s *Server) customRoute(path string, handle func(http.ResponseWriter, *http.Request) error) *route {
-	return s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error {
+	return s.route([]string{http.MethodGet, http.MethodHead}, path, func(c *echo.Context) error {
 		c.Response().Header()["Cache-Control"] = valueNoStore // unless handle sets another
 		return handle(c.Response(), c.Request())
 	})

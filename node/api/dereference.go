@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -17,7 +17,7 @@ import (
 
 // dereference answers a DID URL that names a service or a fragment of the document. v is the record, and at has the headers
 // that say how fresh it is.
-func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.View, at asOf, now registry.Millis) error {
+func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *state.View, at asOf, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
 		if !ok {
@@ -77,7 +77,7 @@ func appendPart(dst []byte, v *state.View, context, onlyService, fragment string
 }
 
 // redirect answers 303 with the URL at a service that the DID URL names.
-func redirect(c echo.Context, location string, at asOf) {
+func redirect(c *echo.Context, location string, at asOf) {
 	h := c.Response().Header()
 	setCommonHeaders(h)
 	h["Cache-Control"] = valueNoStore

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/httpheader"
@@ -66,21 +66,21 @@ func recoverAsError(err *error) {
 func newPanicError(value any) error { return &panicError{value: value, stack: debug.Stack()} }
 
 // fail is echo's error handler. It gets only the errors of echo itself, for requests that match no route.
-func (s *router) fail(err error, c echo.Context) {
+func (s *router) fail(c *echo.Context, err error) {
 	rt := &route{name: "none"}
-	if he, ok := errors.AsType[*echo.HTTPError](err); ok {
-		switch he.Code {
+	if status := echo.StatusCode(err); status != 0 {
+		switch status {
 		case http.StatusMethodNotAllowed:
 			allow, _ := c.Get(echo.ContextKeyHeaderAllow).(string)
 			detail := "method " + c.Request().Method + ": expected one of " + allow
-			err = &httpError{problem: wire.BlankProblem(he.Code, detail), header: "Allow", value: allow}
+			err = &httpError{problem: wire.BlankProblem(status, detail), header: "Allow", value: allow}
 		case http.StatusNotFound:
 			err = notFound(c)
 		}
 	}
 
 	s.reply(c, rt, err)
-	s.metrics.requests.WithLabelValues(rt.name, strconv.Itoa(c.Response().Status)).Inc()
+	s.metrics.requests.WithLabelValues(rt.name, strconv.Itoa(responseOf(c).Status)).Inc()
 }
 
 // errorResponse is the response to an error.
@@ -96,13 +96,13 @@ type errorResponse struct {
 
 // reply sends err as a problem document, or as an error of DID Resolution. A server error is logged with the
 // request's ID, which the client gets too. A client error is only counted, because its text may quote the client.
-func (s *router) reply(c echo.Context, rt *route, err error) {
+func (s *router) reply(c *echo.Context, rt *route, err error) {
 	out := s.errorResponseFor(c, err)
 	switch out.status {
 	case http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable:
 		s.logFailure(c, rt, out.status, err)
 	}
-	if c.Response().Committed {
+	if responseOf(c).Committed {
 		// The response has begun. Only an aborted connection tells the client that it is incomplete.
 		panic(http.ErrAbortHandler)
 	}
@@ -146,7 +146,7 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 
 	// Renew the write deadline, which may have expired during a long batch. Set a read deadline too, because net/http may
 	// drain the rest of the body. The errors are ignored: in tests there is no connection.
-	control := http.NewResponseController(c.Response().Writer)
+	control := http.NewResponseController(responseOf(c).ResponseWriter)
 	_ = control.SetReadDeadline(time.Now().Add(wire.HeaderTimeout))
 	_ = control.SetWriteDeadline(time.Now().Add(s.config.WriteTimeout))
 	c.Response().WriteHeader(out.status)
@@ -154,7 +154,7 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 }
 
 // errorResponseFor renders err.
-func (s *router) errorResponseFor(c echo.Context, err error) errorResponse {
+func (s *router) errorResponseFor(c *echo.Context, err error) errorResponse {
 	if re, ok := errors.AsType[*resolutionError](err); ok {
 		contentType, body, err := re.render()
 		if err == nil {
@@ -203,8 +203,8 @@ func (s *sharedState) problem(err error) wire.Problem {
 // logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set. Otherwise package requestlog
 // writes a line without the error's text. Either way, those lines are rate-limited, and a failed readiness probe is logged at most
 // once a minute.
-func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
-	w := c.Response().Writer
+func (s *router) logFailure(c *echo.Context, rt *route, status int, err error) {
+	w := responseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.logUnanswered {
 		requestlog.SetReason(w, cmp.Or(errtext.Cause(err), string(registry.KindOf(err))))
 		return
@@ -257,8 +257,8 @@ func (s *sharedState) lineProblem(requestID string, err error) wire.Problem {
 // instance returns the URI of a request for a problem document.
 func instance(requestID string) string { return httpheader.RequestURN + requestID }
 
-// unreadKey is set in an echo.Context if the body was not read to its end.
+// unreadKey is set in an *echo.Context if the body was not read to its end.
 const unreadKey = "unread"
 
 // requestID returns the ID of the request. It generates one at the first call, because most requests need none.
-func requestID(c echo.Context) string { return requestlog.ID(c.Response().Writer) }
+func requestID(c *echo.Context) string { return requestlog.ID(responseOf(c).ResponseWriter) }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/url"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -17,7 +17,7 @@ type recordHandlers struct{ *localState }
 
 // history answers GET /v1/records/{did}/operations with all accepted operations, the oldest first. It
 // includes operations that a key recovery has undone.
-func (s recordHandlers) history(c echo.Context) error {
+func (s recordHandlers) history(c *echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/node/explorer"
@@ -66,7 +66,7 @@ func (p indexPage) ExampleID() string {
 
 // registerIndex registers the page at /. describe returns the parts that differ between nodes and resolvers.
 func (s *Server) registerIndex(describe func(context.Context) indexPage) {
-	s.route([]string{http.MethodGet, http.MethodHead}, "/", func(c echo.Context) error {
+	s.route([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {
 		content := describe(c.Request().Context())
 		content.Health = s.checkHealth().report()
 		content.Contact = s.config.Contact

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 	"github.com/mr-tron/base58"
 
 	"github.com/dcann/dcann/node/state"
@@ -23,7 +23,7 @@ var valueJWKSet = []string{wire.TypeJWKSet}
 // jwks answers GET /v1/records/{did}/jwks with the keys that may sign now, as a JWK Set (RFC 7517). These are a passport's keys
 // for signing grants, or an organisation's signing keys. The set leaves out retired keys, and keys that are only for
 // authentication, because a JOSE library accepts every key of a set.
-func (s *resolveHandlers) jwks(c echo.Context) error {
+func (s *resolveHandlers) jwks(c *echo.Context) error {
 	q, fresh, err := readQuery(c.Request(), wire.ParamHint, wire.ParamAccredited)
 	if err != nil {
 		return err

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/state"
@@ -34,7 +34,7 @@ func newWriteHandlers(local *localState) *writeHandlers {
 // submission returns the handler for one type of signed object. If the query has sealed=true, the handler responds only when a
 // published checkpoint of the transparency log covers the write.
 func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
-	return func(c echo.Context) error {
+	return func(c *echo.Context) error {
 		q, err := query(c.Request(), wire.ParamSealed)
 		if err != nil {
 			return err
@@ -75,7 +75,7 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 
 // submitSigned submits a signed object that comes without a bundle. how.Type is the media type that the HTTP request must have.
 // how.Typ is the "typ" in the object's JWS header, and selects the command for the state machine.
-func (s *writeHandlers) submitSigned(c echo.Context, how wire.Submission) (state.Result, error) {
+func (s *writeHandlers) submitSigned(c *echo.Context, how wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
 	if err != nil {
 		return state.Result{}, err
@@ -84,7 +84,7 @@ func (s *writeHandlers) submitSigned(c echo.Context, how wire.Submission) (state
 }
 
 // submitApproval submits an organisation's update together with the status that accredits it.
-func (s *writeHandlers) submitApproval(c echo.Context, _ wire.Submission) (state.Result, error) {
+func (s *writeHandlers) submitApproval(c *echo.Context, _ wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxApproval, nil)
 	if err != nil {
 		return state.Result{}, err
@@ -108,7 +108,7 @@ var withBundle = map[string]state.CommandType{
 
 // submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
 // because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
-func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
+func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
@@ -206,7 +206,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 const maxClockSkew = time.Minute
 
 // submitted sends the response for a signed object that was accepted, now (201) or earlier (200).
-func (s *writeHandlers) submitted(c echo.Context, r state.Result) error {
+func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 	status := http.StatusCreated
 	if r.Known {
 		status = http.StatusOK

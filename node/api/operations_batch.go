@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/state"
@@ -53,7 +53,7 @@ type batchItem struct {
 // the same identifier are submitted in order, and are skipped after one has failed.
 //
 // The results are written only after the last line was read, because a client may send its whole body before it reads.
-func (s *writeHandlers) operationBatch(c echo.Context) error {
+func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {
 		return err
@@ -119,7 +119,7 @@ func highestCursor(items []*batchItem) (index wire.Cursor) {
 
 // submitLines reads all lines, submits them, and returns when all have a result. An error means that the body as a whole is
 // bad. The lines before the error have been submitted by then, and are safe to send again.
-func (s *writeHandlers) submitLines(c echo.Context, results *limit.Reservation) ([]*batchItem, error) {
+func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
 		order   = newLineOrder()

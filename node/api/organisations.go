@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -13,7 +13,7 @@ import (
 )
 
 // organisations answers GET /v1/organisations.
-func (s recordHandlers) organisations(c echo.Context) error {
+func (s recordHandlers) organisations(c *echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,
 		wire.ParamStatus, wire.ParamOrder, wire.ParamAfter, wire.ParamLimit)

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -37,7 +37,7 @@ type page struct {
 }
 
 // page calls render to fill a page of at most maxEntries entries, and sends it with the freshness headers at.
-func (s *sharedState) page(c echo.Context, at asOf, maxEntries int, render func(context.Context, *page) error) error {
+func (s *sharedState) page(c *echo.Context, at asOf, maxEntries int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
 	p := &page{memory: limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: maxEntries}
 	defer p.memory.Release()
@@ -109,7 +109,7 @@ func (p *page) endStep(ctx context.Context, n int) error {
 func (p *page) checkIn(ctx context.Context) error { return p.endStep(ctx, 0) }
 
 // send writes the page.
-func (p *page) send(c echo.Context, s *sharedState, at asOf) error {
+func (p *page) send(c *echo.Context, s *sharedState, at asOf) error {
 	if p.memory.Size() > 0 { // endStep has reserved the maximum; adjust that to the real size
 		if err := p.memory.Resize(cap(p.body)); err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -95,7 +95,7 @@ const maxEventSteps = 16
 
 // eventsAsJSON answers GET /v1/events.json with one page of the journal, the list of all accepted changes. It never waits for
 // new events.
-func (s *eventHandlers) eventsAsJSON(c echo.Context) error {
+func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamAfter, wire.ParamLimit, wire.ParamSeals)
 	if err != nil {

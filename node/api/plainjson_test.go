@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -124,7 +124,7 @@ func TestLogPrefixWithAnEncodedSlash(t *testing.T) {
 	t.Parallel()
 	router := echo.New()
 	for _, prefix := range logPrefixes {
-		router.GET(prefix+wire.PathCheckpoint, func(c echo.Context) error { return c.String(http.StatusOK, logPrefix(c)) })
+		router.GET(prefix+wire.PathCheckpoint, func(c *echo.Context) error { return c.String(http.StatusOK, logPrefix(c)) })
 	}
 
 	w := httptest.NewRecorder()

@@ -3,7 +3,7 @@ package api
 import (
 	"net/http"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -19,7 +19,7 @@ const paramEarlier = "earlier"
 
 // private answers POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
 // non-public ones. The body is a request that she has signed (registry.Ask). The response is never cached.
-func (s recordHandlers) private(c echo.Context) error {
+func (s recordHandlers) private(c *echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (s recordHandlers) private(c echo.Context) error {
 }
 
 // readAsk reads the signed request and verifies its signature, on at most one goroutine for each processor.
-func (s recordHandlers) readAsk(c echo.Context) (*registry.Ask, error) {
+func (s recordHandlers) readAsk(c *echo.Context) (*registry.Ask, error) {
 	body, err := s.readSigned(c, wire.TypeStatement, wire.MaxStatement, nil)
 	if err != nil {
 		return nil, err

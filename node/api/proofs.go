@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/state"
@@ -39,7 +39,7 @@ var (
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".
-func logPrefix(c echo.Context) string {
+func logPrefix(c *echo.Context) string {
 	if !strings.HasPrefix(c.Path(), "/:country") {
 		return ""
 	}
@@ -70,7 +70,7 @@ func checkPrefix(prefix string, p *state.Publication) error {
 type proofHandlers struct{ *localState }
 
 // checkpoint answers GET /checkpoint (C2SP tlog-tiles).
-func (s proofHandlers) checkpoint(c echo.Context) error {
+func (s proofHandlers) checkpoint(c *echo.Context) error {
 	_, fresh, err := readQuery(c.Request())
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func (s proofHandlers) checkpoint(c echo.Context) error {
 
 // tile answers GET /tile/… with hashes or entries of the published log. With pending=true, it also serves tiles that no
 // published checkpoint covers yet. An auditor needs these before it cosigns the next checkpoint.
-func (s proofHandlers) tile(c echo.Context) error {
+func (s proofHandlers) tile(c *echo.Context) error {
 	r := c.Request()
 	q, err := query(r, wire.ParamEpoch, wire.ParamPending)
 	if err != nil {
@@ -148,7 +148,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 }
 
 // recordBundle answers GET and POST /v1/records/{did}/bundle. For a record that does not exist, the bundle proves its absence.
-func (s proofHandlers) recordBundle(c echo.Context) error {
+func (s proofHandlers) recordBundle(c *echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
 		return err
@@ -182,7 +182,7 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 
 // readDisclosures reads the body of a POST. A passport lists its non-public strands (pointers to data in a vault) only by their
 // digests. A client that was granted access to such strands sends their SD-JWT disclosures, to have them proved too.
-func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Reservation) (all []registry.Disclosure, _ error) {
+func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservation) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
 		return nil, err
@@ -219,7 +219,7 @@ func bundleQuery(q url.Values) (want proof.Query, err error) {
 }
 
 // subjectBundle answers GET /v1/subjects/{subject}/bundle. A subject is the hash that identifies a record or a strand in the log.
-func (s proofHandlers) subjectBundle(c echo.Context) error {
+func (s proofHandlers) subjectBundle(c *echo.Context) error {
 	text := c.Param("subject")
 	key, err := hex.DecodeString(text)
 	if err != nil || len(key) != len(merkle.Key{}) || hex.EncodeToString(key) != text {
@@ -245,7 +245,7 @@ type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 // is built again as a page (pages.go), which waits in a queue, and pauses while the machine is overloaded.
 //
 // If the query has sealed=true, bundle first waits until the published log has the size that needed returns.
-func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, needed func() (uint64, error), prove prover) error {
+func (s proofHandlers) bundle(c *echo.Context, q url.Values, fresh freshness, needed func() (uint64, error), prove prover) error {
 	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err

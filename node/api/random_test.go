@@ -128,11 +128,12 @@ func (r *request) checkStatus(c *contract, status int) error {
 
 // mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such
 // rules for signed objects, for the parts of a DID URL after the DID, for relative references, and for the parameter
-// after of a next page.
+// after of a next page or a batch.
 func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
 		slices.Contains(compoundOperations, r.op.id)
-	pageEnd := r.op.id == "listOrganisations" && strings.Contains(r.target(), "after=")
+	hasOpaqueCursor := r.op.id == "listOrganisations" || strings.HasPrefix(r.op.id, "resolveBatch")
+	pageEnd := hasOpaqueCursor && strings.Contains(r.target(), "after=")
 	relative := strings.Contains(r.target()+string(r.body), "relativeRef")
 	return signed || pageEnd || relative || strings.ContainsAny(r.path, "/?#")
 }

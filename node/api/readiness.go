@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/readiness"
 	listener "github.com/dcann/dcann/internal/service"
@@ -29,7 +29,7 @@ func (h health) report() readiness.Report {
 }
 
 // writeHealth answers GET /readyz.
-func writeHealth(c echo.Context, h health) error {
+func writeHealth(c *echo.Context, h health) error {
 	switch {
 	case readiness.Requested(c.Request()):
 		setCommonHeaders(c.Response().Header())
@@ -55,13 +55,13 @@ func (s *Server) checkHealth() health {
 
 // registerReadiness registers /readyz.
 func (s *Server) registerReadiness() {
-	probe := func(c echo.Context) error { return writeHealth(c, s.checkHealth()) }
+	probe := func(c *echo.Context) error { return writeHealth(c, s.checkHealth()) }
 	rt := s.route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, probe)
 	rt.unlimited = true
 
 	// HAProxy probes with OPTIONS by default. So that fails like a GET, unless it is a browser's preflight request.
 	preflight := s.preflight(wire.PathReady)
-	s.echo.OPTIONS(wire.PathReady, func(c echo.Context) error {
+	s.echo.OPTIONS(wire.PathReady, func(c *echo.Context) error {
 		if c.Request().Header.Get("Origin") != "" {
 			return preflight(c)
 		}

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -12,7 +12,7 @@ import (
 )
 
 // record answers GET /v1/records/{did}.
-func (s *resolveHandlers) record(c echo.Context) error {
+func (s *resolveHandlers) record(c *echo.Context) error {
 	q, fresh, err := readQuery(c.Request(), wire.ParamHint)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func renderRecord(buffer []byte, v *state.View, now registry.Millis) (*rendered,
 
 // serveRecord answers with the record that the path names, in the representation as. It first waits until the data is as fresh
 // as the query q requires. It then sends the cached response, or else calls render.
-func (s *resolveHandlers) serveRecord(c echo.Context, q url.Values, fresh freshness, as representation, render recordRenderer) error {
+func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh freshness, as representation, render recordRenderer) error {
 	r := c.Request()
 	did, err := didParam(c)
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *resolveHandlers) serveRecord(c echo.Context, q url.Values, fresh freshn
 }
 
 // idParam returns the identifier in the path. The error's kind is Invalid.
-func idParam(c echo.Context) (registry.ID, error) {
+func idParam(c *echo.Context) (registry.ID, error) {
 	did, err := didParam(c)
 	if err != nil {
 		return "", err
@@ -84,7 +84,7 @@ func idParam(c echo.Context) (registry.ID, error) {
 }
 
 // didParam returns the identifier in the path, decoded.
-func didParam(c echo.Context) (string, error) {
+func didParam(c *echo.Context) (string, error) {
 	did := c.Param("did")
 	if c.Request().URL.RawPath == "" {
 		return did, nil // echo routed by the decoded path

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/state"
@@ -45,7 +45,7 @@ type recordSource interface {
 
 	// lines looks up a batch of ids, and writes a line of NDJSON for each to w. In how, only fresh, hint and after are set.
 	// An error means that the response is incomplete.
-	lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation) error
+	lines(b batchResolver, c *echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation) error
 }
 
 // lookup names a record, and optionally an earlier version of it, by operation or by time.
@@ -131,6 +131,6 @@ func (nodeRecords) changesCursor(q url.Values) (*resolver.Cursor, error) {
 	return nil, nil
 }
 
-func (o nodeRecords) lines(b batchResolver, c echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Reservation) error {
+func (o nodeRecords) lines(b batchResolver, c *echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Reservation) error {
 	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/node/state"
@@ -41,7 +41,7 @@ type resolveHandlers struct {
 
 // identifier answers GET /1.0/identifiers/{did}: DID Resolution and dereferencing (W3C DID Resolution v1). It
 // begins with the hot path: a plain DID whose answer is in the cache.
-func (s *resolveHandlers) identifier(c echo.Context) error {
+func (s *resolveHandlers) identifier(c *echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
@@ -58,7 +58,7 @@ func (s *resolveHandlers) identifier(c echo.Context) error {
 
 // postIdentifier answers POST /1.0/identifiers/{did}. It does what identifier does, with options from a JSON
 // body. The request may lack a Content-Type, as in the specification's examples.
-func (s *resolveHandlers) postIdentifier(c echo.Context) error {
+func (s *resolveHandlers) postIdentifier(c *echo.Context) error {
 	r := c.Request()
 	body, err := s.readBody(c, wire.MaxOptions, nil)
 	if err != nil {
@@ -73,14 +73,14 @@ func (s *resolveHandlers) postIdentifier(c echo.Context) error {
 }
 
 // identifierMissing answers /1.0/identifiers, without a DID, with the specification's error INVALID_DID.
-func (s *resolveHandlers) identifierMissing(c echo.Context) error { return s.resolve(c, "", nil) }
+func (s *resolveHandlers) identifierMissing(c *echo.Context) error { return s.resolve(c, "", nil) }
 
 // identifierText returns the rest of the path after the prefix, decoded once. It is a DID, or a whole DID URL
 // that was encoded to fit into a path.
 func identifierText(r *http.Request) string { return r.URL.Path[len(wire.PathIdentifiers):] }
 
 // resolve answers a DID or a DID URL. body holds options in addition to the ones in the query.
-func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) error {
+func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) error {
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
@@ -89,10 +89,10 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	}
 
 	if req.plainJSON {
-		labelAsJSON(c.Response())
+		labelAsJSON(responseOf(c))
 	}
 	if req.fresh.minIndex.Number() > 0 { // it may come from the body
-		requestlog.ExpectSlow(c.Response().Writer)
+		requestlog.ExpectSlow(responseOf(c).ResponseWriter)
 	}
 
 	err := s.answer(c, req)
@@ -125,7 +125,7 @@ func labelAsJSON(w *echo.Response) {
 }
 
 // answer sends the response to a valid request, from the cache if possible.
-func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
+func (s *resolveHandlers) answer(c *echo.Context, req *resolution) (err error) {
 	defer recoverAsError(&err)
 	at, err := s.records.readBarrier(c.Request().Context(), req.fresh)
 	if err != nil {

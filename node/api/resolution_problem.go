@@ -4,16 +4,16 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// failedResolutionKey is the key in an echo.Context for the *resolution whose handler has returned a problem.
+// failedResolutionKey is the key in an *echo.Context for the *resolution whose handler has returned a problem.
 const failedResolutionKey = "failed resolution"
 
 // problemBody returns the body for a problem. For a request of DID Resolution, it also has the members of the failed result.
-func problemBody(c echo.Context, p wire.Problem) DIDProblem {
+func problemBody(c *echo.Context, p wire.Problem) DIDProblem {
 	body := DIDProblem{Problem: p}
 	r := c.Request()
 	if !strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) || p.Status == http.StatusMethodNotAllowed {

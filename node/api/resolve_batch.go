@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -54,7 +54,7 @@ type batchResolver struct {
 }
 
 // resolveBatch answers POST /v1/resolve and POST /v1/resolve.json.
-func (s batchResolver) resolveBatch(c echo.Context) error {
+func (s batchResolver) resolveBatch(c *echo.Context) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err

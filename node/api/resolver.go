@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
@@ -97,11 +97,11 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 
 // notServedByResolver answers a request for a node's route. It also gets those with a wrong method, because its wildcard
 // matches them.
-func (s *Server) notServedByResolver(c echo.Context) error {
+func (s *Server) notServedByResolver(c *echo.Context) error {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
-		other := s.echo.NewContext(c.Request(), nil)
-		s.echo.Router().Find(method, echo.GetPath(c.Request()), other)
+		other := s.echo.NewContext(&http.Request{Method: method, URL: c.Request().URL}, nil)
+		s.echo.Router().Route(other)
 		if !strings.HasSuffix(other.Path(), "*") {
 			allowed = append(allowed, method)
 		}

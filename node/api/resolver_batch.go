@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -49,7 +49,7 @@ type fetchedBatch struct {
 
 // lines implements recordSource.
 func (p *resolverRecords) lines(
-	b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation,
+	b batchResolver, c *echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Reservation,
 ) error {
 	if err := memory.Resize(int(memory.Size()) + len(ids)*bufferPerID); err != nil {
 		return err

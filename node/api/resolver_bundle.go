@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -18,7 +18,7 @@ import (
 //
 // A bundle also proves the history of the registry's policy (its signed settings). A node skips the first policy_from entries
 // of that history. A resolver ignores the parameter, and sends them all.
-func (p *resolverRecords) bundle(c echo.Context) error {
+func (p *resolverRecords) bundle(c *echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
 	if err != nil {

@@ -7,14 +7,14 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
 // changes answers GET /v1/changes, a long poll for what the logs of the followed countries show.
-func (p *resolverRecords) changes(c echo.Context) error {
+func (p *resolverRecords) changes(c *echo.Context) error {
 	r := c.Request()
 	q, err := query(r, wire.ParamAfter, wire.ParamWait)
 	if err != nil {
@@ -56,7 +56,7 @@ func (p *resolverRecords) changes(c echo.Context) error {
 }
 
 // changesNeedResolver answers GET /v1/changes at a node, whose own word would not show that a list is complete.
-func changesNeedResolver(echo.Context) error {
+func changesNeedResolver(*echo.Context) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "only a resolver lists verified changes: "+
 		"run dcann resolver --follow all, or read this node's unverified "+wire.PathEvents)}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/httpheader"
 	"github.com/dcann/dcann/internal/limit"
@@ -41,8 +41,7 @@ type router struct {
 
 func newRouter(shared *sharedState, at func() asOf) *router {
 	r := &router{sharedState: shared, echo: echo.New(), asOf: at, unreadyLines: limit.NewRates(1.0/60, 1)}
-	r.echo.HideBanner = true
-	r.echo.HidePort = true
+	r.echo.Logger = shared.log
 	r.echo.HTTPErrorHandler = r.fail
 	r.handler = requestlog.Handler(r.echo, shared.log)
 	return r
@@ -63,7 +62,7 @@ func (s *router) route(methods []string, path string, handle echo.HandlerFunc) *
 
 // wrap adds to a handler what every request needs: limits, error answers and metrics.
 func (s *router) wrap(rt *route) echo.HandlerFunc {
-	return func(c echo.Context) error {
+	return func(c *echo.Context) error {
 		start := time.Now()
 		describeRequest(c, rt)
 
@@ -72,7 +71,7 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 			s.reply(c, rt, err)
 		}
 
-		status := c.Response().Status
+		status := responseOf(c).Status
 		if status == http.StatusOK {
 			rt.metrics.ok.Inc()
 		} else {
@@ -83,9 +82,12 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 	}
 }
 
+// responseOf returns echo's record of a response, which wraps the connection's writer. No handler of ours replaces it.
+func responseOf(c *echo.Context) *echo.Response { return c.Response().(*echo.Response) }
+
 // describeRequest tells package requestlog what it cannot know.
-func describeRequest(c echo.Context, rt *route) {
-	w := c.Response().Writer
+func describeRequest(c *echo.Context, rt *route) {
+	w := responseOf(c).ResponseWriter
 	requestlog.SetRoute(w, rt.name)
 	if c.Request().Header[httpheader.RequestID] != nil {
 		requestlog.ID(w) // the response replaces an invalid ID
@@ -98,7 +100,7 @@ func describeRequest(c echo.Context, rt *route) {
 }
 
 // runLimited runs the handler, unless the client exceeds a limit. A panic becomes an internal error.
-func (s *router) runLimited(c echo.Context, rt *route) (err error) {
+func (s *router) runLimited(c *echo.Context, rt *route) (err error) {
 	defer recoverAsError(&err)
 	if rt.unlimited {
 		return rt.handle(c)
@@ -130,7 +132,7 @@ const announcedKey = "announced"
 
 // withBody handles a request that has a body. Until the body has arrived, the request reserves only announcedBytes. So clients
 // that announce bodies and never send them cannot exhaust the memory budget.
-func (s *router) withBody(c echo.Context, rt *route, from limit.Source) error {
+func (s *router) withBody(c *echo.Context, rt *route, from limit.Source) error {
 	h := &limit.Reservation{Of: s.limits.memory, From: from}
 	if err := h.Resize(announcedBytes); err != nil {
 		return err
@@ -143,7 +145,7 @@ func (s *router) withBody(c echo.Context, rt *route, from limit.Source) error {
 // preflight answers a CORS preflight request. Every origin may read. Every origin may also write, because only the signature
 // in the body authorises a write, and never a cookie.
 func (s *router) preflight(path string) echo.HandlerFunc {
-	return func(c echo.Context) error {
+	return func(c *echo.Context) error {
 		var methods []string
 		for _, r := range s.routes {
 			if r.name == path {
@@ -185,7 +187,7 @@ func setCommonHeaders(h http.Header) {
 }
 
 // writeJSON sends v, a body of package wire, as a response that must not be cached.
-func writeJSON(c echo.Context, status int, v any) error {
+func writeJSON(c *echo.Context, status int, v any) error {
 	body, err := wire.Encode(v)
 	if err != nil {
 		return err
@@ -205,7 +207,7 @@ func writeJSON(c echo.Context, status int, v any) error {
 }
 
 // notFound returns the error for a path that has no route.
-func notFound(c echo.Context) error {
+func notFound(c *echo.Context) error {
 	detail := "no such path: /openapi.yaml lists them"
 	if path := c.Request().URL.Path; path == "/health" || path == "/healthz" {
 		detail += "; the health check is " + wire.PathReady

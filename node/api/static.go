@@ -4,7 +4,7 @@ import (
 	_ "embed"
 	"net/http"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -23,7 +23,7 @@ const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
 	// The body is not from a record. So it has an empty view, no header Vary, no time, and no freshness headers (asOf).
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(state.View), 0)
-	return func(c echo.Context) error {
+	return func(c *echo.Context) error {
 		setCommonHeaders(c.Response().Header())
 		return s.send(c, a, asOf{})
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dcann/dcann/node/state"
@@ -29,7 +29,7 @@ var openAPI []byte
 type statusHandlers struct{ *localState }
 
 // registry answers GET /.well-known/dcann-registry with the registry's country, keys, policy (its signed settings) and limits.
-func (s statusHandlers) registry(c echo.Context) error {
+func (s statusHandlers) registry(c *echo.Context) error {
 	if _, err := query(c.Request()); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func texts(keys []jws.Multikey) []string {
 }
 
 // live answers GET /livez. Any answer means that this process serves requests.
-func (s *sharedState) live(c echo.Context) error { return writeText(c, "ok\n") }
+func (s *sharedState) live(c *echo.Context) error { return writeText(c, "ok\n") }
 
 // ready says whether this node is ready for requests, and if not, why. A node without a policy is not ready, because it would
 // refuse most requests.
@@ -174,7 +174,7 @@ var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
 })
 
 // openAPI answers GET /openapi.yaml.
-func (s *resolveHandlers) openAPI(c echo.Context) error {
+func (s *resolveHandlers) openAPI(c *echo.Context) error {
 	answers, err := openAPIs()
 	if err != nil {
 		return err
@@ -183,7 +183,7 @@ func (s *resolveHandlers) openAPI(c echo.Context) error {
 	return s.send(c, answers[codingOf(c.Request().Header["Accept-Encoding"])], asOf{})
 }
 
-func writeText(c echo.Context, body string) error {
+func writeText(c *echo.Context, body string) error {
 	if err := checkPreconditions(c.Request()); err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func writeText(c echo.Context, body string) error {
 // serveMetrics answers GET /metrics in the format of Prometheus.
 func (s *sharedState) serveMetrics() echo.HandlerFunc {
 	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
-	return func(c echo.Context) error {
+	return func(c *echo.Context) error {
 		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
 			return &registry.Error{Kind: registry.Quota, RetryAfter: wait,

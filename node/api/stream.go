@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 )
 
 // errClientGone means that the client has disconnected, or has stopped reading.
@@ -25,9 +25,9 @@ type stream struct {
 	chunkCompressor *chunkCompressor // nil: the response is not compressed
 }
 
-func newStream(c echo.Context, timeout time.Duration) *stream {
-	w := c.Response()
-	return &stream{response: w, control: http.NewResponseController(w.Writer), timeout: timeout}
+func newStream(c *echo.Context, timeout time.Duration) *stream {
+	w := responseOf(c)
+	return &stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: timeout}
 }
 
 var (
@@ -37,7 +37,7 @@ var (
 
 // newCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
 // The caller calls end after the last write, and defers close.
-func (s *sharedState) newCompressedStream(c echo.Context) *stream {
+func (s *sharedState) newCompressedStream(c *echo.Context) *stream {
 	w := newStream(c, s.config.WriteTimeout)
 	r := c.Request()
 	h := w.header()

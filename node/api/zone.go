@@ -5,14 +5,14 @@ import (
 	"io"
 	"io/fs"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/registry"
 )
 
 // zoneFile answers GET /zone/… with a file of the root zone, the signed list of all countries' registries. A node keeps a copy
 // of the zone, and serves it as a mirror.
-func (s statusHandlers) zoneFile(c echo.Context) error {
+func (s statusHandlers) zoneFile(c *echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {
 		return err

@@ -21,7 +21,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 )
 
 // sample is an answer as a node sends it.
@@ -80,7 +80,7 @@ func run(ctx context.Context, args []string) error {
 }
 
 // serve writes the sample, whatever was asked for.
-func (s *sample) serve(c echo.Context) error {
+func (s *sample) serve(c *echo.Context) error {
 	w := c.Response()
 	header := w.Header()
 	for name, values := range s.header {
