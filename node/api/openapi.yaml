@@ -4742,10 +4742,24 @@ components:
         ]
     FirstChanges:
       summary: The response to a request without a cursor
-      value: FIRST
+      value:
+        {
+          "changed": [],
+          "recheck": ["xy", "xz"],
+          "asOf": {"xy": "2027-01-08T11:13:24.666Z", "xz": "2027-01-08T11:13:30.941Z"},
+          "cursor": "AXh5o87GTwzo-mQAAAAAAAAADAAAAaL1AN66eHop8tg74kpCnwAAAAAAAAAVAAABovUA9z2bt2xR",
+          "more": false
+        }
     LaterChanges:
-      summary: One passport has changed
-      value: LATER
+      summary: A provider has withdrawn a strand
+      value:
+        {
+          "changed": ["xz:a6fd6cdc8aa19baa"],
+          "recheck": [],
+          "asOf": {"xy": "2027-01-08T11:13:24.666Z", "xz": "2027-01-08T11:13:51.672Z"},
+          "cursor": "AXh5o87GTwzo-mQAAAAAAAAADAAAAaL1AN66eHop8tg74kpCnwAAAAAAAAAXAAABovUBSDintGgY",
+          "more": false
+        }
     NotFollowing:
       summary: A resolver without --follow
       value:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -43,6 +44,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 	var wait time.Duration
 	if waits && r.Method != http.MethodHead {
 		wait = wire.MaxWait
+		requestlog.ExpectSlow(responseOf(c).ResponseWriter)
 	}
 	ctx, cancel := p.untilClosed(r.Context(), wait)
 	defer cancel()
