@@ -193,8 +193,6 @@ export function verifyHistory(
 export interface ShownStrand extends Strand {
   digest: string
   accepted: boolean
-  /** @deprecated Use endpoints. */
-  endpoint?: string | string[]
   /** Absent if the strand is withheld. */
   endpoints?: string[]
   withheld?: string
