@@ -2,22 +2,25 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// catchUpPeriod is how long a follower may lack committed entries before that is an error. It is ordinary after a restart or a
-// burst of writes.
-const catchUpPeriod = time.Minute
+// How long a follower may lack committed entries before that is logged. It is ordinary after a join, a restart or a burst of writes.
+const (
+	quietPeriod   = 5 * time.Second // then it is a warning
+	catchUpPeriod = time.Minute     // then it is an error
+)
 
 // faultLog logs each fault when it begins, when it becomes an error, and when it ends.
 type faultLog struct {
 	name  string // of this node
 	event event.Reporter
 
-	faults      Faults                // at the last update
+	faults      Faults                // the logged ones, at the last update
 	errors      map[wire.Ability]bool // the faults among them that were logged as errors
 	behindSince time.Time             // zero unless the node was behind at the last update
 }
@@ -30,6 +33,9 @@ func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
 		l.behindSince = now
 	}
 	catchingUp := onlyBehind && now.Sub(l.behindSince) < catchUpPeriod
+	if onlyBehind && now.Sub(l.behindSince) < quietPeriod && !l.faults.Has(wire.AbilityStore) {
+		faults = slices.DeleteFunc(slices.Clone(faults), func(f wire.HealthFault) bool { return f.Ability == wire.AbilityStore })
+	}
 
 	errors := map[wire.Ability]bool{}
 	for _, f := range faults {

@@ -19,14 +19,19 @@ func TestCatchingUpIsAnErrorOnlyIfItLasts(t *testing.T) {
 		onlyBehind bool
 		want       []event.Kind
 	}{
-		{"it falls behind", 0, store, true, []event.Kind{event.NodeImpaired}},
+		{"it starts", 0, store, true, nil},
+		{"it catches up at once", time.Second, nil, false, nil},
+		{"it falls behind", time.Hour, store, true, nil},
+		{"it stays behind", quietPeriod, store, true, []event.Kind{event.NodeImpaired}},
 		{"it catches up", time.Second, nil, false, []event.Kind{event.NodeRecovered}},
-		{"it falls behind again", time.Hour, store, true, []event.Kind{event.NodeImpaired}},
+		{"it falls behind again", time.Hour, store, true, nil},
+		{"it stays behind again", quietPeriod, store, true, []event.Kind{event.NodeImpaired}},
 		{"it is still behind", time.Second, store, true, nil},
 		{"it is stuck", catchUpPeriod, store, true, []event.Kind{event.NodeUnable}},
 		{"it is still stuck", time.Second, store, true, nil},
 		{"it recovers", time.Second, nil, false, []event.Kind{event.NodeRecovered}},
 		{"its disk is full", time.Second, store, false, []event.Kind{event.NodeUnable}},
+		{"it has space again, and is behind", time.Second, store, true, nil},
 	}
 
 	var logged []event.Kind
