@@ -206,9 +206,11 @@ check_restores() {
 
   lose_data dcann-connector
   check_restore dcann-connector dcann connector restore --config /etc/dcann/connector.yaml
+  grep -q "restored the .*$(sed -n 's/^company: //p' /etc/dcann/connector.yaml)" /run/printed
   systemctl start dcann-connector
   eventually curl -sSf http://localhost:7480/keys
-  cmp /run/printed /root/connector-keys
+  grep -q '"kid"' /run/printed
+  expect "$(grep -ho '"kid": *"[^"]*"' /run/printed /root/connector-keys | sort | uniq -d)" '' # a restore makes new login keys
   all_work
 }
 
