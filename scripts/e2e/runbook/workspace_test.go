@@ -122,7 +122,8 @@ func (d *workspace) growTo(names ...string) {
 	identity, err := age.GenerateX25519Identity()
 	d.must(err)
 	d.mustRun("dcann cluster init --dir D --country xa --log-host registry.fr.example --node n0=n0.fr.example:7500,localhost:7400 " +
-		"--set data=/var/lib/dcann --set backup-dir=/var/backups/dcann --set backup-recipients=" + identity.Recipient().String())
+		"--set data=/var/lib/dcann --set trusted-proxies=127.0.0.1 --set backup-dir=/var/backups/dcann " +
+		"--set backup-recipients=" + identity.Recipient().String())
 	write(d.t, filepath.Join(d.dir, "D", "backup-key.txt"), identity.String())
 
 	d.boot("n0")
