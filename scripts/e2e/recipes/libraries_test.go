@@ -42,6 +42,7 @@ var languages = []language{
 var intercepted = []language{
 	{name: "msw", download: "node --import ./with-msw.mjs download.mjs", read: "node --import ./with-msw.mjs read.mjs"},
 	{name: "nock", download: "node --import ./with-nock.mjs download.mjs", read: "node --import ./with-nock.mjs read.mjs"},
+	{name: "nock14", download: "node --import ./with-nock14.mjs download.mjs", read: "node --import ./with-nock14.mjs read.mjs"},
 }
 
 // installWheel builds the wheel, and installs it in a virtual environment that has Debian's other packages.

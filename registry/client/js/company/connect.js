@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** @import { Lookup } from './addresses.js' */
 
 const attemptDelay = 250
+const attemptTimeoutUnderMocks = 2000
 
 /**
  * Connects to the first of a host's addresses that responds.
@@ -17,7 +18,7 @@ const attemptDelay = 250
  */
 export async function connect(signal, host, port, lookup) {
   const addresses = await addressesOf(host, lookup)
-  return race(signal, addresses, (signal, address) => openSocket(signal, address, port))
+  return race(signal, addresses, (signal, address) => openSocket(signal, host, port, address, addresses))
 }
 
 /**
@@ -77,14 +78,35 @@ export async function race(signal, addresses, open) {
 }
 
 /**
+ * Connects to one of a host's addresses.
+ *
+ * msw 3 and nock 15 report a connection at once, so the first attempt always wins. They open the real connection later,
+ * with the same options. Node.js then gets all addresses, and tries one after the other.
  * @param {AbortSignal} signal
- * @param {string} address
+ * @param {string} host
  * @param {number} port
+ * @param {string} address
+ * @param {string[]} addresses
  */
-async function openSocket(signal, address, port) {
-  const socket = net.connect({ host: address, port, noDelay: true })
+async function openSocket(signal, host, port, address, addresses) {
+  let candidates = [address]
+  /** @type {net.LookupFunction} */
+  const lookup = (name, options, callback) => {
+    const found = candidates.map((address) => ({ address, family: net.isIP(address) }))
+    process.nextTick(callback, null, found)
+  }
+
+  const socket = net.connect({
+    host,
+    port,
+    lookup,
+    noDelay: true,
+    autoSelectFamily: true,
+    autoSelectFamilyAttemptTimeout: attemptTimeoutUnderMocks,
+  })
   try {
     await once(socket, 'connect', { signal })
+    candidates = addresses
     return socket
   } catch (error) {
     socket.destroy()

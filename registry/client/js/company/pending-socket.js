@@ -1,4 +1,4 @@
-// msw and nock call an agent's createConnection themselves, and need a socket at once. They get this stand-in.
+// msw 2 and nock 14 call an agent's createConnection themselves, and need a socket at once. They get this stand-in.
 import { Duplex } from 'node:stream'
 
 /** @import { Socket } from 'node:net' */

@@ -52,7 +52,7 @@ export class HttpProxy {
     const proxy = `the proxy ${this.#url.host}`
     const target = isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
 
-    // http.request would not do: msw and nock replace its socket, and do not support CONNECT.
+    // http.request would not do: msw 2 and nock 14 replace its socket, and do not support CONNECT.
     const lines = [`CONNECT ${target} HTTP/1.1`, `Host: ${target}`, 'Connection: keep-alive']
     if (username || password) {
       const credentials = Buffer.from(unescape(`${username}:${password}`))

@@ -79,18 +79,22 @@ const stalledListener = `
     Atomics.wait(flag, 0, 0)
   })`
 
+// It runs in a worker, where msw and nock cannot fake its connections.
+const queueFiller = `
+  const { once } = require('node:events')
+  const net = require('node:net')
+  const { parentPort, workerData: { port } } = require('node:worker_threads')
+  const connect = () => once(net.connect(port, '127.0.0.2').on('error', () => {}), 'connect')
+  Promise.all([connect(), connect()]).then(() => parentPort.postMessage('connected'))`
+
 /** Fills the queue of a listener at 127.0.0.2, so that the kernel drops further attempts until `release` is called. */
 async function stall(t, port) {
   const flag = new Int32Array(new SharedArrayBuffer(4))
-  const worker = new Worker(stalledListener, { eval: true, workerData: { port, flag } })
-  await once(worker, 'message')
-
-  const queued = [net.connect(port, '127.0.0.2'), net.connect(port, '127.0.0.2')]
-  await Promise.all(queued.map((socket) => once(socket, 'connect')))
-  t.after(() => {
-    for (const socket of queued) socket.destroy()
-    return worker.terminate()
-  })
+  for (const source of [stalledListener, queueFiller]) {
+    const worker = new Worker(source, { eval: true, execArgv: [], workerData: { port, flag } })
+    t.after(() => worker.terminate())
+    await once(worker, 'message')
+  }
 
   return function release() {
     Atomics.store(flag, 0, 1)
@@ -124,8 +128,16 @@ test('a dead address does not hold up the next one', async (t) => {
 
 test('the address families take turns', async (t) => {
   const world = await play(t)
-  const connect = t.mock.method(net, 'connect')
+  const tried = []
+  const { connect } = net
+  t.mock.method(net, 'connect', (options) => {
+    const lookup = (host, hints, callback) =>
+      options.lookup(host, hints, (error, found) => {
+        tried.push(...found.map(({ address }) => address))
+        callback(error, found)
+      })
+    return connect({ ...options, lookup })
+  })
   await resolveAt(t, world, ['::1', '::1', '127.0.0.1'])
-  const tried = connect.mock.calls.map((call) => call.arguments[0].host)
   assert.deepEqual(tried.slice(0, 2), ['::1', '127.0.0.1'])
 })

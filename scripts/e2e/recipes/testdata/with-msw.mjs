@@ -7,7 +7,7 @@ import { setupServer } from 'msw/node'
 
 const payments = 'http://localhost/payments'
 const handler = msw.http.get(payments, () => new msw.HttpResponse(null, { status: 204 }))
-setupServer(handler).listen({ onUnhandledRequest: 'bypass' })
+setupServer(handler).listen({ onUnhandledFrame: 'bypass' })
 
 const [response] = await once(http.get(payments), 'response')
 assert.equal(response.resume().statusCode, 204)
