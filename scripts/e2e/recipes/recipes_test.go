@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -68,9 +69,14 @@ func (s *fixture) testGeneratedClient(t *testing.T) {
 	proc.Output(t, s.command("../node_modules/.bin/openapi-typescript", "openapi.yaml", "--output", "openapi.d.ts"))
 	proc.Output(t, s.command(s.compilers["TypeScript 7"], "--strict", "generated.ts"))
 
+	address := testkit.Address(t)
+	resolver := "http://" + address
+	proc.Start(t, s.shellCommand(`exec dcann resolver --data follower --listen "$1" --follow all`, address))
+	s.shell(t, `curl -sf --retry 8 --retry-all-errors "$1/v1/changes?wait=false"`, resolver)
+
 	const run = `import { callEachRead } from './generated.js'
-		console.log((await callEachRead(process.argv[1])).join('\n'))`
-	called := strings.Split(proc.Output(t, s.command("node", "--input-type=module", "--eval", run, node)), "\n")
+		console.log((await callEachRead(process.argv[1], process.argv[2])).join('\n'))`
+	called := strings.Split(proc.Output(t, s.command("node", "--input-type=module", "--eval", run, node, resolver)), "\n")
 
 	reads := readsIn(t, specification)
 	if len(reads) < 20 {

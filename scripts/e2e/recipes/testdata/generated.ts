@@ -1,4 +1,4 @@
-// Calls each read of a node with openapi-fetch. The test generates openapi.d.ts with openapi-typescript.
+// Calls each read of a node, and the feed of a resolver that follows, with openapi-fetch. The test generates openapi.d.ts with openapi-typescript.
 import { Registry, create, generateKey, subjectOf } from '@dcann/client'
 import createClient from 'openapi-fetch'
 import type { paths } from './openapi.js'
@@ -16,7 +16,7 @@ function expect(what: string, holds: boolean) {
 }
 
 /** Returns the method and path of each call. */
-export async function callEachRead(baseUrl: string): Promise<string[]> {
+export async function callEachRead(baseUrl: string, resolverUrl: string): Promise<string[]> {
   const called: string[] = []
   const api = createClient<paths>({ baseUrl })
   api.use({ onRequest: ({ request, schemaPath }) => void called.push(`${request.method} ${schemaPath}`) })
@@ -48,6 +48,9 @@ export async function callEachRead(baseUrl: string): Promise<string[]> {
   expect('two records', lines.filter((line) => line.status === 200).length === 2)
   expect('two proofs', (await read(api.POST('/v1/bundles.json', { body: [did, did] }))).parts.length === 2)
   expect('events', (await read(api.GET('/v1/events.json'))).events.length > 1)
+
+  const feed = await read(api.GET('/v1/changes', { baseUrl: resolverUrl, params: { query: { wait: false } } }))
+  expect('a first recheck', feed.recheck.includes(country))
 
   // Their twins answer with NDJSON, which openapi-fetch can only hand over as text.
   await read(api.POST('/v1/resolve', { body: [did, did], parseAs: 'text' }))
