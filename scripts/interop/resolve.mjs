@@ -32,7 +32,7 @@ async function strict(base, did) {
     fetchJsonZodProcessor(didDocumentValidator))
   class Ours extends DidResolverCommon {
     constructor() {
-      super()
+      super({ safeFetch: () => Promise.reject(new Error('this test resolves no did:web')) })
       this.methods.set('dcann', {
         resolve: (id) => fetch(new URL(`/1.0/identifiers/${encodeURIComponent(id)}`, base), {
           redirect: 'error', headers: { accept: 'application/did+ld+json,application/json' },
