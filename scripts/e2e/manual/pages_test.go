@@ -174,6 +174,7 @@ func typePage(t *testing.T, run shell, text string) string {
 	}, strings.ReplaceAll(withFreeAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
 
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
+		output = strings.Replace(output, endOfBlock, "", 1) // the last block keeps its marker, which may end a line
 		checkSample(t, blocks[i][2], output, printed)
 	}
 	return strings.ReplaceAll(printed, endOfBlock+"\n", "")
