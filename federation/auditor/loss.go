@@ -2,7 +2,6 @@ package auditor
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +98,8 @@ func formerLog(data, origin string) (former storedLog, skipped error) {
 	return former, skipped
 }
 
-// compareLogs counts the leaves of former that later does not have at the same position.
+// compareLogs counts the leaves of former that later lacks. Positions do not count, because a restore that leaves out a write
+// keeps those after it.
 func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 	formerFile, err := os.Open(former.dir.File(leavesFile))
 	if err != nil {
@@ -115,18 +115,17 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 
 	loss := Loss{Former: former.origin, Entries: map[registry.EntryType]int64{}}
 	from := intactPrefix(formerFile, laterFile, min(former.size-1, later.size))
-	laterLeaves := bufio.NewReaderSize(section(laterFile, from, later.size), 256<<10)
-	other := make([]byte, merkle.LeafSize)
+	kept := leafFinder{rest: bufio.NewReaderSize(section(laterFile, from, later.size), 256<<10)}
 
 	err = readLeaves(formerFile, from, former.size, func(leaves []merkle.Leaf) error {
 		for _, leaf := range leaves {
-			n, err := io.ReadFull(laterLeaves, other)
-			if err != nil && !errors.Is(err, io.EOF) {
+			found, err := kept.has(leaf)
+			if err != nil {
 				return err
 			}
 
 			routine := leaf.Type() == merkle.TypeSeal || leaf.Type() == merkle.TypeZone
-			if !routine && !bytes.Equal(leaf.Bytes(), other[:n]) {
+			if !routine && !found {
 				loss.Entries[registry.EntryType(leaf.Type())]++
 			}
 			loss.Until = wire.Time(leaf.Time())
@@ -137,6 +136,44 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 		return Loss{}, fmt.Errorf("cannot compare %s with %s: %w", formerFile.Name(), laterFile.Name(), err)
 	}
 	return loss, nil
+}
+
+// maxLeavesOfOneTime bounds a leafFinder's memory. Further leaves of the same millisecond count as lost.
+const maxLeavesOfOneTime = 100_000
+
+// leafFinder looks for leaves in an audited log, whose times never go backwards.
+type leafFinder struct {
+	rest *bufio.Reader // the leaves after time
+
+	time   int64
+	leaves map[merkle.Leaf]bool // of that time
+}
+
+// has reports whether the log has a leaf. That must not be older than the leaf of the previous call.
+func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
+	if f.leaves == nil || leaf.Time() != f.time {
+		f.time = leaf.Time()
+		f.leaves = map[merkle.Leaf]bool{}
+	}
+
+	for {
+		raw, err := f.rest.Peek(merkle.LeafSize)
+		if len(raw) == 0 && errors.Is(err, io.EOF) {
+			return f.leaves[leaf], nil
+		}
+		if err != nil {
+			return false, err
+		}
+
+		next, err := merkle.ParseLeaf(raw)
+		if err != nil || next.Time() > f.time {
+			return f.leaves[leaf], err
+		}
+		if next.Time() == f.time && len(f.leaves) < maxLeavesOfOneTime {
+			f.leaves[next] = true
+		}
+		_, _ = f.rest.Discard(merkle.LeafSize) // Peek has buffered them
+	}
 }
 
 // intactPrefix returns an index, at most n, before which two audited logs have the same entries. It searches for their last shared

@@ -89,14 +89,16 @@ func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	}
 }
 
-// restoreReplacing continues in a new log that has another passport at one index, and all other entries in their old places.
-func (h *history) restoreReplacing(index int) {
+// restoreReplacing continues in a new log that has a number of other passports in place of one entry, and all other entries.
+func (h *history) restoreReplacing(index, others int) {
 	former := h.leaves
 	h.restoreTo(index)
 	h.ledger = h.restored(index)
 	h.epoch = h.Epoch
 
-	h.append(rogue.Must(merkle.NewLeaf(merkle.TypeCreate, h.newKey(), 0, former[index].Time(), h.newKey())))
+	for range others {
+		h.append(rogue.Must(merkle.NewLeaf(merkle.TypeCreate, h.newKey(), 0, former[index].Time(), h.newKey())))
+	}
 	for _, leaf := range former[index+1:] {
 		if leaf.Type() == merkle.TypeSeal {
 			leaf = rogue.Must(merkle.NewSeal(h.whole.Root(), h.epoch, leaf.Time()))
@@ -106,9 +108,10 @@ func (h *history) restoreReplacing(index int) {
 }
 
 // A dishonest restore can make the two logs agree again after they have parted. Only their seals then show the difference.
-func TestLossCountsReplacedEntry(t *testing.T) {
+// An honest one leaves out a write that it cannot verify, and keeps the later ones at other positions.
+func TestLossCountsOnlyTheMissingEntry(t *testing.T) {
 	t.Parallel()
-	for _, index := range []int{0, 7, 301, 598} {
+	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {
 		h := newHistory(t, 1)
 		for range 120 {
 			for range 4 {
@@ -117,12 +120,12 @@ func TestLossCountsReplacedEntry(t *testing.T) {
 			h.seal()
 		}
 
-		h.restoreReplacing(index)
+		h.restoreReplacing(c.index, c.others)
 		h.expectApproval()
 
 		got, err := h.Loss(t.Context(), h.Origin)
 		if want := (counts{registry.EntryCreate: 1}); err != nil || !maps.Equal(got.Entries, want) {
-			t.Errorf("with leaf %d replaced: got %v, %v, want %v", index, got.Entries, err, want)
+			t.Errorf("with leaf %d replaced by %d: got %v, %v, want %v", c.index, c.others, got.Entries, err, want)
 		}
 	}
 }
