@@ -340,7 +340,8 @@ var position atomic.Uint64
 func (s *fixture) announce(id registry.ID) {
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
-		e := wire.Event{Position: position.Add(1) + 1e6, Type: "update", Subject: wire.Subject(id.Subject())}
+		at := position.Add(1) + 1e6
+		e := wire.Event{Position: at, Cursor: wire.CursorAt(0, at), Type: "update", Subject: wire.Subject(id.Subject())}
 		_, _ = w.Write(append(rogue.Must(json.Marshal(e)), '\n'))
 	}
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", wire.TypeNDJSON) }
