@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -20,13 +21,18 @@ var unpublished = message(http.StatusServiceUnavailable, "Record has just change
 // current is Resolver.Find, with a result that has every change that this server has.
 func (e visit) current(ctx context.Context, id registry.ID, q resolver.Query) (*resolver.Result, error) {
 	r, err := e.config.Resolver.Find(ctx, string(id), q)
-	for !q.Linearizable && e.isOutdated(id, r, err) {
-		q.Linearizable = q.Fresh // wait for a checkpoint only if the published one is too old as well
-		q.Fresh = true
-		r, err = e.config.Resolver.Find(ctx, string(id), q)
-		if errors.Is(err, resolver.Stale) || errors.Is(err, resolver.Unreachable) {
-			return nil, errUnpublished
-		}
+	if !e.isOutdated(id, r, err) {
+		return r, err
+	}
+
+	// Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. A late
+	// result will do if it has the change, as when the cluster has no leader.
+	var late atomic.Bool
+	q.Linearizable = true
+	q.Late = func(registry.Country) { late.Store(true) }
+	r, err = e.config.Resolver.Find(ctx, string(id), q)
+	if errors.Is(err, resolver.Stale) || errors.Is(err, resolver.Unreachable) || late.Load() && e.isOutdated(id, r, err) {
+		return nil, errUnpublished
 	}
 	return r, err
 }
