@@ -65,7 +65,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 		},
 		"a timestamp without a snapshot": {
 			timestamp(func(t *metadata.TimestampType) { clear(t.Meta) }),
-			"lacks a required field",
+			`missing required "snapshot.json"`,
 		},
 		"a rolled-back timestamp": {
 			timestamp(func(t *metadata.TimestampType) { t.Version-- }),

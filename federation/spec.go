@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"strconv"
 	"strings"
@@ -10,12 +11,22 @@ import (
 // (TUF). Its kind is Unverifiable.
 var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
-// checkSpec rejects a signed file unless its spec_version has the major version 1. Another major version may give the
-// same fields a different meaning, and go-tuf does not check this. The error's kind is Unverifiable.
-func checkSpec(name, specVersion string) error {
+// refusedFile returns the error for a file that go-tuf has refused with err. go-tuf reads only the major version 1, but its error
+// does not tell a later version from damage. The error's kind is Unverifiable.
+func refusedFile(name string, text []byte, err error) error {
+	var file struct {
+		Signed struct {
+			SpecVersion *string `json:"spec_version"`
+		} `json:"signed"`
+	}
+	if json.Unmarshal(text, &file) != nil || file.Signed.SpecVersion == nil {
+		return unverifiable("%s: %v", name, err)
+	}
+
+	specVersion := *file.Signed.SpecVersion
 	major, _, _ := strings.Cut(specVersion, ".")
 	if major == "1" {
-		return nil
+		return unverifiable("%s: %v", name, err)
 	}
 	if n, _ := strconv.Atoi(major); n > 1 {
 		return fmt.Errorf("%s has spec_version %.20q: %w", name, specVersion, errLaterSpec)

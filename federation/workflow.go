@@ -183,10 +183,7 @@ func newLoader(root []byte, from Source) (_ *loader, err error) {
 	defer recoverMalformed(&err)
 	t, err := trustedmetadata.New(root)
 	if err != nil {
-		return nil, unverifiable("root: %v", err)
-	}
-	if err := checkSpec("the root", t.Root.Signed.SpecVersion); err != nil {
-		return nil, err
+		return nil, refusedFile("root", root, err)
 	}
 
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
@@ -211,7 +208,7 @@ func (r *loader) fetchFile(ctx context.Context, name string, length int64, verif
 	}
 
 	if err := verify(text); err != nil {
-		return unverifiable("%s: %v", name, err)
+		return refusedFile(name, text, err)
 	}
 	r.files = slices.Insert(r.files, 0, File{name, text})
 	return nil
@@ -221,29 +218,21 @@ func (r *loader) fetchFile(ctx context.Context, name string, length int64, verif
 func (r *loader) updateTimestamp(ctx context.Context) (err error) {
 	defer recoverMalformed(&err)
 
-	err = r.fetchFile(ctx, TimestampFile, unknownLength, func(b []byte) error {
+	return r.fetchFile(ctx, TimestampFile, unknownLength, func(b []byte) error {
 		_, err := r.trusted.UpdateTimestamp(b)
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	return checkSpec(TimestampFile, r.trusted.Timestamp.Signed.SpecVersion)
 }
 
 // updateSnapshot fetches and verifies the snapshot that the timestamp names (5.5.1 to 5.5.4).
 func (r *loader) updateSnapshot(ctx context.Context) error {
 	meta := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
 	name := RoleFile(metadata.SNAPSHOT, meta.Version)
-	err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error {
+	return r.fetchFile(ctx, name, meta.Length, func(b []byte) error {
 		const isTrusted = false // the file comes from the source, so go-tuf must check its hash
 		_, err := r.trusted.UpdateSnapshot(b, isTrusted)
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	return checkSpec(name, r.trusted.Snapshot.Signed.SpecVersion)
 }
 
 // updateTargets fetches and verifies the targets that the snapshot names (5.6.1 to 5.6.4).
@@ -262,12 +251,8 @@ func (r *loader) updateTargets(ctx context.Context) error {
 		return err
 	}
 
-	targets := r.trusted.Targets[metadata.TARGETS].Signed
-	if err := checkSpec(name, targets.SpecVersion); err != nil {
-		return err
-	}
-
 	// Beyond TUF, the targets name the root that they were signed for. So a source cannot withhold the newest root.
+	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
 		return unverifiable("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+
 			"or a new one is still being published",

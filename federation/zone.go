@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -148,10 +149,10 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 	defer recoverMalformed(&err)
 	t, err := trustedmetadata.New(trusted)
 	if err != nil {
+		if refused := refusedFile("the trusted root", trusted, err); errors.Is(refused, errLaterSpec) {
+			return nil, invalid("%v", refused)
+		}
 		return nil, invalid("expected a root file of the zone, such as 1.root.json, signed by its own board: %v", err)
-	}
-	if err := checkSpec("the trusted root", t.Root.Signed.SpecVersion); err != nil {
-		return nil, invalid("%v", err)
 	}
 
 	text := trusted
@@ -171,10 +172,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 		}
 
 		if _, err := t.UpdateRoot(text); err != nil {
-			return chain, unverifiable("%s: %v", name, err)
-		}
-		if err := checkSpec(name, t.Root.Signed.SpecVersion); err != nil {
-			return chain, err
+			return chain, refusedFile(name, text, err)
 		}
 	}
 }
