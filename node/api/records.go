@@ -56,7 +56,7 @@ func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh fresh
 	if err != nil {
 		return err
 	}
-	v, err := s.records.view(r, lookup{id: id, fresh: linearizable, hint: hint, unmarked: as != asRecord})
+	v, err := s.records.view(r, lookup{id: id, fresh: linearizable, hint: hint, unmarked: as != asRecord, bare: as != asRecord})
 	if err != nil {
 		return at.markNotFound(c, err)
 	}

@@ -61,6 +61,9 @@ type lookup struct {
 	// unmarked says that the response has keys, and that stock clients would not see that it is stale.
 	unmarked bool
 
+	// bare says that the body of the response has no place to say that a provider's endpoint is stale.
+	bare bool
+
 	// forDocument says that the view is for a DID document, which must not list keys that were stolen. To find these, a node
 	// may have to read an organisation's whole history.
 	forDocument bool

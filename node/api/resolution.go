@@ -141,7 +141,7 @@ func (s *resolveHandlers) answer(c *echo.Context, req *resolution) (err error) {
 	}
 
 	v, err := s.records.view(c.Request(), lookup{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh,
-		hint: req.hint, forDocument: true, unmarked: !req.redirects()})
+		hint: req.hint, forDocument: true, unmarked: !req.redirects(), bare: req.isBare()})
 	if err != nil {
 		return at.markNotFound(c, err)
 	}

@@ -41,6 +41,11 @@ func (r *resolution) cacheable() bool {
 	return !r.partial() && r.versionID == "" && r.versionTime == 0 && !r.noCache
 }
 
+// isBare reports whether the response is the document or a part of it, without metadata.
+func (r *resolution) isBare() bool {
+	return r.as != asResolution && r.as != asDereferenced && !r.redirects()
+}
+
 // redirects reports whether the answer redirects to the URL of a service (303). A client that names a service gets the
 // redirect, unless it asks for one of the media types of a DID document.
 func (r *resolution) redirects() bool {

@@ -191,7 +191,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 		return nil, resolverRefusal(w.id, p.withLimit(err, began))
 	}
 	if w.unmarked {
-		if err := p.dropOutdated(found); err != nil {
+		if err := p.dropOutdated(found, w.bare); err != nil {
 			return nil, err
 		}
 	}
@@ -203,8 +203,9 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	return v, err
 }
 
-// dropOutdated applies MaxUnmarkedAge. It refuses an older record, and withholds the endpoints of an older foreign provider.
-func (p *resolverRecords) dropOutdated(found *resolver.Result) error {
+// dropOutdated applies MaxUnmarkedAge. It refuses an older record. A bare response also loses the endpoints of an older foreign
+// provider.
+func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
 	isOutdated := func(proved resolver.Proof) bool {
 		return proved.Stale && time.Duration(p.now()-proved.AsOf.Millis())*time.Millisecond > p.MaxUnmarkedAge
 	}
@@ -220,7 +221,7 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result) error {
 	}
 
 	for i := range found.Strands {
-		if s := &found.Strands[i]; isOutdated(found.Proofs[s.Provider]) {
+		if s := &found.Strands[i]; bare && isOutdated(found.Proofs[s.Provider]) {
 			s.Accepted = false
 			s.Endpoint = nil
 			s.Withheld = registry.CountryUnreachable

@@ -216,6 +216,11 @@ func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
 		// The outage of a provider's country takes only the endpoint from a passport abroad.
 		expectText(t, b.lookUp(wire.RecordPath(emigrant.id)+"/jwks"), "grant-1", true)
 		expectText(t, b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeDID), "https://a.example/", false)
+
+		// A resolution result keeps it, as the record does: the passport's keys are fresh.
+		result := b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeResolution)
+		expectText(t, result, "https://a.example/", true)
+		expectText(t, result, `"stale":true`, true)
 	})
 }
 
