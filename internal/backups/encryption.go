@@ -39,13 +39,13 @@ func NewKey() (file []byte, recipient string, _ error) {
 }
 
 // checkEncryption is called before a job writes or removes anything. It refuses an unencrypted file that the operator has
-// not chosen, unless the destination has such files of this server. Their timer must not stop, so Output.Run fails afterwards.
+// not chosen, unless the destination may have such files of this server. Their timer must not stop, so Output.Run fails afterwards.
 func (j job) checkEncryption(ctx context.Context, country registry.Country, series string) error {
 	if j.encrypted() || j.PlainChosen || !NeedsEncryption(country) {
 		return nil
 	}
 
-	found, err := j.hasPlainFiles(ctx, series)
+	found, err := j.mayHavePlainFiles(ctx, series)
 	if err != nil {
 		return err
 	}
@@ -56,10 +56,10 @@ func (j job) checkEncryption(ctx context.Context, country registry.Country, seri
 	return nil
 }
 
-// hasPlainFiles reports whether the destination has an unencrypted file of the series' owner.
-func (j job) hasPlainFiles(ctx context.Context, series string) (bool, error) {
-	if j.To == "-" {
-		return false, nil
+// mayHavePlainFiles reports whether the destination has an unencrypted file of the series' owner, or cannot be seen.
+func (j job) mayHavePlainFiles(ctx context.Context, series string) (bool, error) {
+	if j.To == "-" { // after a refusal, the rest of a pipeline would store an empty backup, and exit with 0
+		return true, nil
 	}
 	files, err := j.store.list(ctx, "", "")
 	if j.To != "" {

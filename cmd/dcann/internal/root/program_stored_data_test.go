@@ -93,7 +93,7 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	c.check(err)
 	backUp("--min-free 0 --recipient "+recipient).expect(program.ExitOK, ".age")
 	encrypted := files()
-	for _, flags := range append([]string{"--to -", "--to " + s.backups + "/day-1.backup"}, jobs...) {
+	for _, flags := range append([]string{"--to " + s.backups + "/day-1.backup"}, jobs...) {
 		if r := backUp(flags).expect(program.ExitUsage, "nothing was written", "age-keygen", "none"); r.stdout != "" {
 			t.Errorf("%s: a refused backup has printed %d bytes", flags, len(r.stdout))
 		}
@@ -112,6 +112,10 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 			t.Errorf("%s: no file was written", flags)
 		}
 	}
+
+	// So does a pipeline, whose last command would otherwise store an empty backup without an error.
+	piped := backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
+	c.runLine("backup show %s", c.writeFile("piped.backup", piped.stdout))
 
 	s.addSetting("backup-recipients: none")
 	backUp("--min-free 0").expect(program.ExitOK)
