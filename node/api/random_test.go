@@ -35,7 +35,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 	seed := *randomSeed
 	unanswered := make(map[string]bool) // the operations for which no request has succeeded
 	for _, op := range c.operations {
-		if !slices.Contains(compoundOperations, op.id) {
+		if !slices.Contains(compoundOperations, op.id) && op.id != "getChanges" { // only a resolver lists changes
 			unanswered[op.id] = true
 		}
 	}
@@ -127,15 +127,16 @@ func (r *request) checkStatus(c *contract, status int) error {
 }
 
 // mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such
-// rules for signed objects, for the parts of a DID URL after the DID, for relative references, and for the parameter
-// after of a next page or a batch.
+// rules for signed objects, for the length of a DID URL and its parts after the DID, for relative references, and for the
+// parameter after of a next page or a batch.
 func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
 		slices.Contains(compoundOperations, r.op.id)
 	hasOpaqueCursor := r.op.id == "listOrganisations" || strings.HasPrefix(r.op.id, "resolveBatch")
 	pageEnd := hasOpaqueCursor && strings.Contains(r.target(), "after=")
 	relative := strings.Contains(r.target()+string(r.body), "relativeRef")
-	return signed || pageEnd || relative || strings.ContainsAny(r.path, "/?#")
+	longURL := strings.HasPrefix(r.op.path, wire.PathIdentifiers) && len(r.target()) > 2048
+	return signed || pageEnd || relative || longURL || strings.ContainsAny(r.path, "/?#")
 }
 
 // violation returns what the file forbids in the request, or nil.
