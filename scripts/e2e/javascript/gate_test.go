@@ -3,7 +3,9 @@
 package javascript
 
 import (
+	"bytes"
 	"encoding/json/v2"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -69,7 +71,13 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	vault.Serve(proxy.Handler(vault.Gate))
 	node, _ := e2e.StartNode(t)
 	front := http.NewServeMux()
-	front.Handle("/", proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node)))))
+	toNode := proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
+	front.HandleFunc("/", func(response http.ResponseWriter, r *http.Request) {
+		// The server closes a request's body when the response begins. If the reverse proxy has not seen the body's end
+		// by then, it drops its connection to the node.
+		r.Body = io.NopCloser(bytes.NewReader(rogue.Must(io.ReadAll(r.Body))))
+		toNode.ServeHTTP(response, r)
+	})
 	front.HandleFunc("/proxy/faults", func(response http.ResponseWriter, _ *http.Request) {
 		_ = json.MarshalWrite(response, faultproxy.Faults)
 	})

@@ -57,7 +57,7 @@ const proxy = createServer(async (incoming, response) => {
 await once(proxy.listen(0, '127.0.0.1'), 'listening')
 
 function fetchViaProxy(url, init) {
-  if (!faults) return fetch(url, init)
+  if (!faults || init.method === 'POST') return fetch(url, init) // the proxy cannot forward a request for a new token
   return fetch(`http://127.0.0.1:${proxy.address().port}${new URL(url).pathname}`, init)
 }
 
