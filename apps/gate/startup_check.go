@@ -190,7 +190,8 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 			if (files.Origin{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
 				sign = "the bucket or the files directory has this gate's files"
 			}
-			if probes++; probes == maxProbes || sign != "" {
+			probes++
+			if probes == maxProbes || sign != "" {
 				return rows.ErrStopIteration
 			}
 			return nil

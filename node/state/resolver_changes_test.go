@@ -148,7 +148,8 @@ func (c *company) resolveDirtyRows() {
 func (c *company) lookUp(r *resolver.Resolver, id registry.ID, after *resolver.Cursor) (record string, watch []string) {
 	found, err := r.Find(c.t.Context(), string(id), resolver.Query{After: after})
 	if e, failed := errors.AsType[*resolver.Error](err); failed {
-		if found = e.Result; e.Kind != resolver.Gone {
+		found = e.Result
+		if e.Kind != resolver.Gone {
 			return string(e.Kind), nil
 		}
 	}
