@@ -18,6 +18,7 @@ type Choice struct {
 	*Input
 	Destination string    // the directory or bucket to choose from
 	File        string    // alternative to Destination: a backup that the operator named
+	BackupDir   string    // the server's setting; it may have later changes than the files that the operator has named
 	Timeline    string    // empty: the latest, if it is unambiguous
 	Until       time.Time // zero: restore everything
 	PlanOnly    bool      // nothing will be restored
@@ -47,6 +48,30 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 	ch.sayWarnings(plan)
 	ch.candidates = plan.Backups
 	return plan, err
+}
+
+// ListBackupDir returns the files of BackupDir that the given catalog lacks. A disaster may have taken that directory, so a
+// failure is only a warning.
+func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
+	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == Parent(ch.File) {
+		return Catalog{}
+	}
+
+	c, err := ch.ListCandidates(ctx, ch.BackupDir)
+	if err != nil {
+		ch.Say("WARNING: backup-dir cannot be listed, so any later changes in it are left out: %v", err)
+		return Catalog{}
+	}
+
+	sizes := map[string]int64{}
+	for _, f := range given.files {
+		sizes[f.Name] = f.Size
+	}
+	isGiven := func(f File) bool { return f.Size > 0 && sizes[f.Name] == f.Size }
+	c.Backups = slices.DeleteFunc(c.Backups, func(b Backup) bool { return isGiven(b.File) })
+	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isGiven(f.File) })
+	c.pieces = slices.DeleteFunc(c.pieces, func(p piece) bool { return isGiven(p.File) })
+	return c
 }
 
 // Open is Input.Open. A backup that Plan has chosen does not count as named by the operator.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -84,7 +85,7 @@ func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, er
 	})
 	p.Accept = OldestTime(append(needed, p.plain...))
 
-	if ch.File != "" && len(p.AllCopies()) == 0 { // the operator has named every file
+	if ch.File != "" && len(p.AllCopies()) == 0 && !ch.PlanOnly { // the operator has named every file
 		return p, nil
 	}
 	return p, ch.Print(p)
@@ -139,23 +140,56 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 	b := p.bestBackup(plan.Backups)
 	ch.Backup = b.Path()
 	p.Outline = plan.Outline(ch.Env, b, time.Time{})
+	if b.Timeline != "" { // otherwise a directory of its own is how the operator leaves out a drill's journal
+		plan.Catalog = p.withBackupDir(ctx, plan.Catalog)
+	}
 	return ch.addJournals(plan, b, &p.sources)
 }
 
-// takeNamedBackup uses the backup that the operator has named, and adds the journals that are stored beside it.
-func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
-	ch := p.choice
-	p.Backup = ch.File
-	if ch.File == "-" || p.gate.Migrating || !ch.Until.IsZero() {
-		return ch.takeNamedFile()
+// withBackupDir adds the journals in the gate's backup-dir to c, and the backups that date their timelines. Without them, a backup
+// that was copied elsewhere would undo later erasures.
+func (p *GatePlan) withBackupDir(ctx context.Context, c Catalog) Catalog {
+	more := p.choice.ListBackupDir(ctx, c)
+	if len(more.pieces) == 0 {
+		return c
 	}
-	ch.Backup = ch.File
+
+	p.choice.Say("the restore also considers the copies of journals in %s", more)
+	c.Backups = slices.Concat(c.Backups, more.Backups)
+	slices.SortStableFunc(c.Backups, func(a, b Backup) int { return a.Time.Compare(b.Time) })
+	c.pieces = slices.Concat(c.pieces, more.pieces)
+	slices.SortStableFunc(c.pieces, comparePieces)
+	return c
+}
+
+// listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.
+func (p *GatePlan) listBeside(ctx context.Context) Catalog {
+	ch := p.choice
+	if ch.File == "-" {
+		return Catalog{}
+	}
 
 	catalog, err := ch.ListCandidates(ctx, Parent(ch.File))
 	if err != nil {
 		ch.Say("WARNING: cannot look for copies of the journal beside the backup: %v", err)
-		return nil
 	}
+	return catalog
+}
+
+// takeNamedBackup uses the backup that the operator has named, and adds the journals that are stored beside it or in backup-dir.
+func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
+	ch := p.choice
+	p.Backup = ch.File
+	if ch.PlanOnly && ch.File != "-" && !s3.IsURL(ch.File) { // a plan does not open it
+		if _, err := os.Stat(ch.File); err != nil {
+			return Usagef("%w", err)
+		}
+	}
+	if p.gate.Migrating || !ch.Until.IsZero() {
+		return ch.takeNamedFile()
+	}
+	ch.Backup = ch.File
+	catalog := p.withBackupDir(ctx, p.listBeside(ctx))
 
 	if dated := parseBackups([]File{{Name: path.Base(ch.File)}}); len(dated) > 0 && dated[0].Timeline != "" {
 		b := dated[0]
@@ -175,11 +209,11 @@ func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
 	})
 	switch {
 	case len(timelines) > 1:
-		return Ambiguous("the journals of several timelines are stored beside the backup", timelines)
+		return Ambiguous("the journals of several timelines are stored beside the backup or in backup-dir", timelines)
 	case len(timelines) == 1:
 		p.sources.add(filterPieces(catalog.pieces, func(p piece) bool { return p.Timeline == timelines[0].ID }))
 	case ch.Timeline != "":
-		return Usagef("--timeline is %.30q, which no file beside the backup has: dcann backup list shows them", ch.Timeline)
+		return Usagef("--timeline is %.30q, which no file beside the backup or in backup-dir has: dcann backup list shows them", ch.Timeline)
 	}
 	return nil
 }
@@ -307,6 +341,7 @@ func OldestTime(copies []JournalCopy) time.Time {
 
 // Lines returns the text of the plan.
 func (p *GatePlan) Lines() (lines []string) {
+	lines = []string{"backup: " + p.Backup}
 	if !p.RecoveryPoint.IsZero() {
 		lines = p.Outline.Lines()
 	}

@@ -58,18 +58,29 @@ func LastIndexes(ctx context.Context, env Env, location, timeline string) (map[s
 	return byNode, err
 }
 
-// LaterPiece returns the path of a stored piece with entries that a gate's journal lacks, or "". It ignores other timelines, and
-// the pieces that are dated up to accepted, or in the future.
-func LaterPiece(ctx context.Context, env Env, location string, journal io.ReaderAt, origin JournalOrigin, accepted time.Time) (string, error) {
-	files, err := listAtStartup(ctx, env, location, "changes-journal-"+origin.Journal+"-")
-	pieces := filterPieces(parsePieces(files), func(p piece) bool {
-		return p.JournalOrigin == origin && p.time.After(accepted) && !lastbackup.InFuture(p.time, env.Now())
+// StartingJournal is the journal of a gate that is starting.
+type StartingJournal struct {
+	File     io.ReaderAt
+	Origin   JournalOrigin
+	Accepted time.Time // the provider has accepted the loss of the pieces up to this time
+	Lacked   string    // what LaterPiece returned at an earlier start
+}
+
+// LaterPiece returns the name of a piece with entries that a gate's journal lacks, or "". It ignores other timelines, and the
+// pieces that are dated in the future. j.Lacked counts even if location is empty, cannot be listed, or has lost that piece.
+func LaterPiece(ctx context.Context, env Env, location string, j StartingJournal) (name string, err error) {
+	var files []File
+	if location != "" {
+		files, err = listAtStartup(ctx, env, location, "changes-journal-"+j.Origin.Journal+"-")
+	}
+	pieces := filterPieces(parsePieces(append(files, File{Name: j.Lacked})), func(p piece) bool {
+		return p.JournalOrigin == j.Origin && p.time.After(j.Accepted) && !lastbackup.InFuture(p.time, env.Now())
 	})
 
 	slices.Reverse(pieces)
 	for _, p := range slices.CompactFunc(pieces, func(a, b piece) bool { return a.end == b.end }) {
-		if !p.end.isIn(journal) {
-			return p.Path(), nil
+		if !p.end.isIn(j.File) {
+			return p.Name, nil
 		}
 	}
 	return "", err

@@ -21,9 +21,11 @@ import (
 // If the node cannot confirm that its state is complete, it refuses with an error of kind Unavailable: there is no leader, or
 // the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is
 // true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is. A node
-// that has no data yet always refuses.
+// that has no data yet, or is behind its backups, always refuses.
 func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, error) {
-	c.backupCheck.wait()
+	if err := c.backupCheck.allowBackup(); err != nil {
+		return nil, err
+	}
 	if c.data.StateDir == nil {
 		return nil, fsm.ErrNoDir
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -28,7 +29,7 @@ const laterBackupsFile = "later-backups"
 var (
 	errComparing = peerrpc.Unavailable("this node is comparing its data with its backups: try again")
 
-	errBehindBackups = peerrpc.Unavailable("this node's backups have later writes than its data, so it writes and proves nothing. " +
+	errBehindBackups = peerrpc.Unavailable("this node's backups have later writes than its data, so it writes, proves and backs up nothing. " +
 		"If its disk was rolled back, stop it, and run dcann cluster reset and dcann restore. " +
 		"To lose those writes instead, run dcann cluster recover --ignore-backups. " +
 		"If the files are a drill's or forged, run dcann cluster overrule " + wire.OverruleBackups)
@@ -40,6 +41,22 @@ type laterBackups struct {
 	Timeline  string   `json:"timeline"`
 	Found     []uint64 `json:"found"`
 	Overruled []uint64 `json:"overruled"`
+}
+
+// readLaterBackups returns the zero value if dir has no such file, which is usual.
+func readLaterBackups(dir string) (later laterBackups) {
+	text, _ := os.ReadFile(filepath.Join(dir, laterBackupsFile))
+	if json.Unmarshal(text, &later) != nil {
+		return laterBackups{}
+	}
+	return later
+}
+
+// WasBehindBackups reports whether the stopped node in dir has found later writes in the backups of this timeline, and was not
+// overruled. Its last index does not tell, because that grows with each start and each check.
+func WasBehindBackups(dir, timeline string) bool {
+	later := readLaterBackups(dir)
+	return later.Timeline == timeline && len(later.Found) > 0
 }
 
 // backupCheck is the state of the check. The zero value has passed it.
@@ -68,11 +85,21 @@ func (b *backupCheck) err() error {
 	return nil
 }
 
-// wait delays a backup until the check has ended, so that the check does not find a file with this run's entries.
-func (b *backupCheck) wait() {
+// allowBackup waits until the check has ended, so that the check does not find a file with this run's entries. It refuses for a
+// node that is behind, whose backup would displace the better files.
+func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running
 	}
+	if b.behind.Load() {
+		return registry.Errorf(registry.Conflict, "%v", errBehindBackups)
+	}
+	return nil
+}
+
+// needsBackupCheck reports whether a sole voter has backups to compare with, or remembers later ones.
+func (c *Cluster) needsBackupCheck() bool {
+	return c.cfg.BackedUp != nil || len(readLaterBackups(c.cfg.Dir).Found) > 0
 }
 
 // compareWithBackups runs the check. logEnd is the index of the last entry that the node had at its start.
@@ -91,17 +118,12 @@ func (c *Cluster) compareWithBackups(logEnd uint64) {
 		return // a new timeline is about to begin
 	}
 
-	ctx, cancel := context.WithTimeout(c.life.Context(), backupCheckWait)
-	defer cancel()
-	byNode, err := c.cfg.BackedUp(ctx, timeline.ID)
-	if err != nil {
-		c.cfg.event(event.BackupsUnlisted, "this node cannot list its backups, so it would not notice a rollback of its disk", "error", err)
-	}
+	byNode := c.listBackedUp(timeline.ID)
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	text, _ := os.ReadFile(filepath.Join(c.cfg.Dir, laterBackupsFile)) // there is usually none
-	if json.Unmarshal(text, &b.later) != nil || b.later.Timeline != timeline.ID {
+	b.later = readLaterBackups(c.cfg.Dir)
+	if b.later.Timeline != timeline.ID {
 		b.later = laterBackups{Timeline: timeline.ID}
 	}
 
@@ -123,6 +145,21 @@ func (c *Cluster) compareWithBackups(logEnd uint64) {
 	b.behind.Store(true)
 	c.cfg.event(event.OutdatedData, errBehindBackups.Error(), "member", c.cfg.Name, "index", slices.Max(b.later.Found))
 	_ = c.saveLaterBackups(b.later) // without the file, the next start goes by the backups alone
+}
+
+// listBackedUp calls Config.BackedUp, if there is one.
+func (c *Cluster) listBackedUp(timeline string) map[string][]uint64 {
+	if c.cfg.BackedUp == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(c.life.Context(), backupCheckWait)
+	defer cancel()
+	byNode, err := c.cfg.BackedUp(ctx, timeline)
+	if err != nil {
+		c.cfg.event(event.BackupsUnlisted, "this node cannot list its backups, so it would not notice a rollback of its disk", "error", err)
+	}
+	return byNode
 }
 
 func (c *Cluster) saveLaterBackups(later laterBackups) error {

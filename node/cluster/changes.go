@@ -28,7 +28,9 @@ import (
 // A refusal comes before the first byte. Its kind is NotFound if the log does not continue from that entry, so that only a
 // full backup helps.
 func (c *Cluster) WriteChanges(ctx context.Context, w io.Writer, after, term uint64) error {
-	c.backupCheck.wait()
+	if err := c.backupCheck.allowBackup(); err != nil {
+		return err
+	}
 	release, err := c.life.AcquireState()
 	if err != nil {
 		return err

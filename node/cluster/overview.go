@@ -71,6 +71,11 @@ func (c *Cluster) localOverview() wire.Overview {
 		overview.Warnings = []string{warning}
 	}
 
+	behind := c.BehindBackups()
+	if behind != nil {
+		overview.Warnings = append(overview.Warnings, behind.Error())
+	}
+
 	// Reports are left over from each term in which this node has led.
 	reports := c.reports.All()
 	maps.DeleteFunc(reports, func(_ string, r report.Received) bool { return !c.raft.IsLeader() || r.LeaderTerm != overview.Term })
@@ -89,6 +94,9 @@ func (c *Cluster) localOverview() wire.Overview {
 		}
 		if !received.At.IsZero() {
 			addReport(&node, received, overview)
+		}
+		if node.Name == c.cfg.Name && behind != nil {
+			node.Healthy = false
 		}
 		if len(received.Faults) > 0 {
 			overview.HealthFaults[node.Name] = received.Faults

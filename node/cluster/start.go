@@ -163,7 +163,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
 	c.raft.Set(instance)
-	if cfg.BackedUp != nil && logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), cfg.Name) {
+	if logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), cfg.Name) && c.needsBackupCheck() {
 		c.backupCheck.running = make(chan struct{})
 		life.Go(func() { c.compareWithBackups(logEnd) })
 	}

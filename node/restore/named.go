@@ -51,6 +51,14 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 			return nil, nil
 		case len(r.Changes) == 0:
 			beside = slices.DeleteFunc(around.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own || f.Last <= h.Index })
+			if len(beside) > 0 && !r.Until.IsZero() {
+				return beside, nil
+			}
+			if later, found := r.laterInBackupDir(ctx, own, h.Index, beside); found {
+				beside = nil // they are not the cause
+				return nil, fmt.Errorf("nothing was restored, because backup-dir has later changes, such as %s. To restore them too, "+
+					"add --changes %s, and give every voter the same files. To lose them, add --no-changes", later.Path(), r.BackupDir)
+			}
 			return beside, nil
 		case r.Timeline != "":
 			return slices.DeleteFunc(given.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own }), nil
@@ -62,6 +70,21 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 		err = fmt.Errorf("%w. To restore the backup without the change files beside it, add --no-changes", err)
 	}
 	return done, err
+}
+
+// laterInBackupDir looks in the node's backup-dir for a change file of a timeline that goes past an index and past the given files.
+// A restore never takes such a file unasked, because each voter may have others, and all must reach the same state.
+func (r *Restore) laterInBackupDir(ctx context.Context, timeline string, index uint64,
+	given []backups.ChangeFile) (_ backups.ChangeFile, found bool) {
+	for _, f := range given {
+		index = max(index, f.Last)
+	}
+	for _, f := range r.ListBackupDir(ctx, backups.Catalog{}).Changes {
+		if f.Timeline == timeline && f.Last > index {
+			return f, true
+		}
+	}
+	return backups.ChangeFile{}, false
 }
 
 // listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.

@@ -60,6 +60,17 @@ func (inv *Inventory) Did(seq uint64) Effects {
 	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
 }
 
+// Undone is Did for an operation that is being undone. It omits the consequences that end with it.
+func (inv *Inventory) Undone(seq uint64) Effects {
+	e := inv.Did(seq)
+	for i := range e {
+		if e[i].Text == identityChanged {
+			e[i].Text = "identity changed"
+		}
+	}
+	return e
+}
+
 // Public describes an operation's effects for a reader who does not own the record. It names no strand, and
 // writes countries in upper case, as web pages do.
 func Public(history *registry.Replay, seq uint64) []string {

@@ -177,6 +177,21 @@ func checkNamedNodeRestore(t *testing.T, _ string) {
 	if got, want := n.stateHash(n.restoreArgs(full)...), n.stateHash("backup", "show", last); got != want {
 		t.Errorf("the restored state has the hash %s, want %s as in the last change file", got, want)
 	}
+
+	// The backup was copied to another directory, and the changes are still in backup-dir.
+	elsewhere := n.dirWith(full)
+	alone := filepath.Join(elsewhere, filepath.Base(full))
+	restore := func(args ...string) commandResult {
+		args = n.restoreArgs(args...)
+		writeText(t, args[2], textOf(args[2])+"backup-dir: "+n.backups+"\n")
+		code, stdout, stderr := n.run(t.Context(), args...)
+		return commandResult{t: t, code: code, stdout: stdout, stderr: stderr}
+	}
+	restore(alone).expect(program.ExitRefused, "backup-dir has later changes", "--changes "+n.backups, "--no-changes")
+	restore("--changes", n.backups, alone).expect(program.ExitOK, "change files replayed")
+	restore("--no-changes", alone).expect(program.ExitOK, "!later changes")
+	restore("--plan", elsewhere).expect(program.ExitOK, "WARNING: backup-dir has later changes")
+	restore("--plan", "--changes", n.backups, elsewhere).expect(program.ExitOK, "!later changes")
 }
 
 func checkNodeRollback(t *testing.T, _ string) {
@@ -202,15 +217,28 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.stop()
 
 	rollBack()
-	for _, backupDir := range []string{s.backups, c.file("unmounted")} { // the second start remembers the first
-		s.launch("--backup-dir", backupDir)
+	files := rogue.Must(filepath.Glob(s.backups + "/*"))
+	for _, backupDir := range []string{s.backups, c.file("unmounted"), ""} { // the later starts remember the first
+		s.launch("--backup-dir=" + backupDir)
 		time.Sleep(time.Minute)
 		c.expectNotReady("later writes")
 		c.resultOf("--retry 0s passport create --rotation ./log.pem").expect(program.ExitUnavailable, "later writes")
 		c.resultOf("--retry 0s prove %s", id).expect(program.ExitUnavailable, "later writes")
 		c.runLine("passport show %s", id)
+		c.resultOf("cluster status --check --config %s", s.config).expect(program.ExitRefused, "is not healthy", "later writes")
+
+		for range 5 { // each adds Raft entries, so the node passes the index of its backup
+			c.resultOf("cluster check --config %s", s.config)
+		}
+		for _, flags := range []string{"--keep 1", "--changes", "--stale"} {
+			c.resultOf("backup --config %s --min-free 0 %s", s.config, flags).expect(program.ExitRefused, "later writes")
+		}
 		s.stop()
 	}
+	if now := rogue.Must(filepath.Glob(s.backups + "/*")); !slices.Equal(now, files) {
+		t.Errorf("backup-dir has %q, want %q", now, files)
+	}
+	c.resultOf("cluster recover --yes --config %s", s.config).expect(program.ExitRefused, "has seen backups", "--ignore-backups")
 
 	// The operator says that the files are forged.
 	again := snapshot(t, s.data)
@@ -218,6 +246,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	time.Sleep(time.Minute)
 	c.runLine("cluster overrule --yes --config %s backups", s.config)
 	c.runLine("--retry 1m prove %s", id)
+	c.runLine("backup --config %s --to ./overruled.backup", s.config)
 	s.stop()
 	s.start()
 	s.stop()
@@ -283,8 +312,14 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	g.loseData()
 	g.expectGate(program.ExitRefused, "backup-dir has backups with its customers")
 
-	for _, backup := range []string{own, dated} {
+	elsewhere := t.TempDir()
+	alone := filepath.Join(elsewhere, filepath.Base(dated))
+	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
+	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
+
+	for _, backup := range []string{own, dated, elsewhere, alone} {
 		g.check(os.RemoveAll(g.file("data")))
+		g.expectGate(program.ExitOK, "--accept-journal-copy", "restore", "--plan", backup)
 		g.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", backup)
 	}
 	g.start()
@@ -317,20 +352,33 @@ func checkGateRollback(t *testing.T, _ string) {
 
 	rollBack()
 	address := freeAddress(t)
-	held := startCommand(t, nil, "gate", "--config", g.config, "--http", address)
 	g.ready.Load().HTTP = "http://" + address
-	time.Sleep(10 * time.Second)
-	if status, _ := g.get(http.DefaultTransport, "http://"+address+"/v/dcann/readyz"); status != http.StatusServiceUnavailable {
-		t.Errorf("/readyz of the gate answers %d, want 503", status)
+	var held backgroundCommand
+	for _, backupDir := range []string{g.dir, g.file("unmounted")} { // the second start remembers the first
+		held = startCommand(t, nil, "gate", "--config", g.config, "--http", address, "--backup-dir", backupDir)
+		time.Sleep(10 * time.Second)
+		if status, _ := g.get(http.DefaultTransport, "http://"+address+"/v/dcann/readyz"); status != http.StatusServiceUnavailable {
+			t.Errorf("/readyz of the gate answers %d, want 503", status)
+		}
+		g.alice.expectShopRead(g.grant, vault.Unavailable)
+		rogue.Must(g.alice.readFile(g.alice.Session, "a.txt"))
+
+		g.expectGate(program.ExitRefused, "no backup was made", "backup", "--min-free", "0", "--keep", "1")
+		g.expectGate(program.ExitUsage, "--stale needs --to", "backup", "--stale")
+		g.backUp("--journal --min-free 0") // holders can still revoke
+		stale := filepath.Join(t.TempDir(), "stale.backup")
+		g.backUp("--stale --to " + stale)
+		held.Stop(os.Interrupt)
+
+		scratch := filepath.Join(t.TempDir(), "rehearsal")
+		g.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", "--rehearse", scratch, stale)
 	}
-	g.alice.expectShopRead(g.grant, vault.Unavailable)
-	rogue.Must(g.alice.readFile(g.alice.Session, "a.txt"))
-	held.Stop(os.Interrupt)
 
 	g.start(strings.Fields(acceptLoss.FindString(held.Log()))...)
 	g.stop(syscall.SIGTERM)
 	g.start()
 	g.alice.expectShopRead(g.grant, "")
+	g.backUp("--min-free 0")
 }
 
 func checkLoginKeysAreNew(t *testing.T, _ string) {

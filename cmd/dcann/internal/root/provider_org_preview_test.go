@@ -61,3 +61,14 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 		p.runLine("org history DID").expect(program.ExitOK, "key sign-1 retired", "!stolen")
 	})
 }
+
+func TestUndoneRenameAnnouncesNoOutage(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := registerProvider(t)
+		p.runLine("org update DID --yes --key ./owner.pem --rotation ./owner.pem,./new.pem").expect(program.ExitOK)
+		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
+		p.runLine("org update DID --yes --key ./new.pem --name Other").expect(program.ExitOK, "not active until")
+		p.runLine("passport recover --key ./owner.pem --keep-keys --yes DID").
+			expect(program.ExitOK, "to be undone", "identity changed back to the accredited one", "!not active")
+	})
+}

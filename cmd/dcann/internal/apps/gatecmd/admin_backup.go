@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -13,8 +14,15 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
+
+// lackedPieceFile, in the data directory, has the name of a piece that was found to be ahead of the journal. A later start may
+// not see that piece.
+const lackedPieceFile = "later-backups"
 
 // backupServer is the running gate's side of dcann gate backup.
 type backupServer struct {
@@ -23,7 +31,8 @@ type backupServer struct {
 	journal  string // its ID
 	origin   originFile
 	log      *slog.Logger
-	hasFiles bool // they are not at an upstream
+	hasFiles bool  // they are not at an upstream
+	behind   error // why the gate makes no backup, if the copies of its journal are ahead of it
 
 	lastBackup, lastJournal *lastbackup.Record
 }
@@ -45,40 +54,48 @@ func (r *role) newBackupServer(ctx context.Context, env *server.Env, g *gate.Gat
 	if err != nil {
 		b.origin.remove()
 		env.Log.Warn("the journal cannot be backed up", "error", err)
-	} else if err := r.compareWithBackups(ctx, env, g, origin); err != nil {
+	} else if err := b.compareWithBackups(ctx, env, r.revocationsPath(env.Settings), origin); err != nil {
 		env.Log.Warn("the journal was not compared with its copies, so the gate would not notice a rollback of its disks", "error", err)
 	}
 	return b
 }
 
-// compareWithBackups holds the grants if backup-dir has entries that the journal lacks. The gate cannot notice by itself that its
-// store and its journal were rolled back together.
-func (r *role) compareWithBackups(ctx context.Context, env *server.Env, g *gate.Gate, origin backups.JournalOrigin) error {
-	if env.Backups.Dir == "" {
-		return nil
-	}
-	accepted, err := g.AcceptedJournalLoss(ctx)
+// compareWithBackups holds the grants and the backups if backup-dir has entries that the journal lacks. The gate cannot notice by
+// itself that its store and its journal were rolled back together.
+func (b *backupServer) compareWithBackups(ctx context.Context, env *server.Env, path string, origin backups.JournalOrigin) error {
+	accepted, err := b.gate.AcceptedJournalLoss(ctx)
 	if err != nil {
 		return err
 	}
-	journal, err := os.Open(r.revocationsPath(env.Settings))
+	journal, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer journal.Close()
 
-	later, err := backups.LaterPiece(ctx, env.BackupEnv(), env.Backups.Dir, journal, origin, accepted)
-	if later != "" {
-		held := g.HoldGrants("the journal lacks entries that its copy in backup-dir has, so companies are refused. " +
-			`Unless that copy is a drill's or forged, make a backup, stop the gate, and run "dcann gate restore" into an empty store`)
-		env.Log.Error("the gate may have been rolled back", "copy", later, "error", held)
+	memory := filepath.Join(env.Service.Data, lackedPieceFile)
+	lacked, _ := os.ReadFile(memory) // there is usually none
+	later, err := backups.LaterPiece(ctx, env.BackupEnv(), env.Backups.Dir,
+		backups.StartingJournal{File: journal, Origin: origin, Accepted: accepted, Lacked: string(lacked)})
+	if later == "" {
+		return err
 	}
-	return err
+
+	b.behind = b.gate.HoldGrants("the journal lacks entries that its copy in backup-dir has, so companies and backups are refused. " +
+		`Unless that copy is a drill's or forged, stop the gate, and run "dcann gate restore" into an empty store. ` +
+		`If the gate has later files than its last backup, first run "dcann gate backup --stale --to FILE", and restore that file`)
+	env.Log.Error("the gate may have been rolled back", "copy", later, "error", b.behind)
+	_ = vfsutil.Replace(memory, []byte(later), 0o600) // without the file, the next start goes by the backups alone
+	return nil
 }
 
 // serveBackup sends a backup, and says which store it is of.
 func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 	answer(w, r, func(ctx context.Context, c call, out io.Writer) error {
+		if b.behind != nil && !c.Stale {
+			return grant.Errorf(vault.Conflict, "no backup was made: %v", b.behind)
+		}
+
 		id, err := b.gate.History(ctx)
 		if err != nil {
 			return err

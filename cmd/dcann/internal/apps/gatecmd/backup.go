@@ -27,6 +27,7 @@ type backupOptions struct {
 	output       backupflags.Output
 	withoutFiles bool
 	onlyJournal  bool
+	stale        bool
 
 	gate     *operator
 	journal  string      // its path
@@ -57,8 +58,12 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 	c.Flags().BoolVar(&o.withoutFiles, "without-files", false,
 		"omit file contents, for a bucket that is backed up separately")
 	c.Flags().BoolVar(&o.onlyJournal, "journal", false, "back up only new journal entries")
+	c.Flags().BoolVar(&o.stale, "stale", false, "with --to: back up a gate that is behind its backups, as after a rollback")
 	s := Kind.Share(a, c, "config", "data", "admin", "revocations")
 	c.RunE = func(c *cobra.Command, _ []string) error {
+		if o.stale && o.output.To == "" {
+			return program.Usagef("--stale needs --to FILE, so that this backup displaces no better one")
+		}
 		socket, err := s.Socket()
 		if err != nil {
 			return err
@@ -95,9 +100,10 @@ func providerIn(s *server.Settings) registry.ID {
 }
 
 func (o *backupOptions) runBackup(ctx context.Context) error {
+	request := call{WithoutFiles: o.withoutFiles, Stale: o.stale}
 	var result backups.Result
 	err := o.output.SaveAndPrint(ctx, o.gate.Session, backups.Source{
-		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, o.withoutFiles, &result) },
+		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, request, &result) },
 		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, new(call)) },
 		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
 	})
@@ -113,8 +119,8 @@ func (o *backupOptions) runBackup(ctx context.Context) error {
 }
 
 // openBackup asks the gate for a backup. The stream's Copy also sets result.
-func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *backups.Result) (backups.Stream, error) {
-	body, err := o.send(ctx, pathBackup, call{WithoutFiles: withoutFiles})
+func (o *operator) openBackup(ctx context.Context, request call, result *backups.Result) (backups.Stream, error) {
+	body, err := o.send(ctx, pathBackup, request)
 	if err != nil {
 		return backups.Stream{}, err
 	}

@@ -49,7 +49,7 @@ the same --bucket.
 
 To recover later revocations, deletions and blocks, the restore replays every gate's journal to the
 end, even with --until. It reads this gate's journal (--revocations) and those given with --replay.
-For other gates, it uses the copies in SOURCE, or beside it if SOURCE is one backup.
+For the others, it uses the copies in backup-dir, and in SOURCE or beside it.
 
 A copy may miss recent revocations. So if a journal is missing or is only a copy, all grants are
 paused until their holders confirm them. To keep grants working instead, run --plan, and pass the
@@ -69,6 +69,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
 	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
 	o := &restoreOptions{settings: s, role: s.Role.(*role)}
+	o.PlansNamed = true
 
 	o.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,

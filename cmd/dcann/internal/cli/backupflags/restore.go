@@ -22,6 +22,7 @@ type Restore struct {
 	backups.Choice
 	Rehearsal  backups.Rehearsal
 	Rehearsing bool
+	PlansNamed bool // --plan works with a single backup too
 
 	session    *program.Session
 	identities Identities
@@ -92,6 +93,7 @@ func (r *Restore) Begin(s *program.Session) error {
 func (r *Restore) Locate(settings process.BackupSettings, args []string) error {
 	r.Input = r.identities.Input(r.session, settings)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)
+	r.BackupDir = settings.Dir
 	r.Timeline = strings.ToLower(input.Token(r.Timeline))
 
 	switch {
@@ -103,7 +105,7 @@ func (r *Restore) Locate(settings process.BackupSettings, args []string) error {
 		return program.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
 	case backups.IsDestination(args[0]):
 		r.Destination = args[0]
-	case r.PlanOnly:
+	case r.PlanOnly && !r.PlansNamed:
 		return program.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
 	default:
 		r.File = args[0]

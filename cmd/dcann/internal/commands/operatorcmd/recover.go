@@ -81,7 +81,7 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 
 	check := func(survivor node.Survivor) error {
 		if !o.ignoreBackups {
-			if err := compareWithBackups(ctx, a, settings, config.Name, survivor); err != nil {
+			if err := compareWithBackups(ctx, a, settings, config, survivor); err != nil {
 				return err
 			}
 		}

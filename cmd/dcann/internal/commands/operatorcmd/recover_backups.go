@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -14,8 +15,12 @@ import (
 )
 
 // compareWithBackups refuses a recovery that would drop writes which are backed up.
-func compareWithBackups(ctx context.Context, a *program.Session, settings process.BackupSettings, name string,
+func compareWithBackups(ctx context.Context, a *program.Session, settings process.BackupSettings, config node.Config,
 	survivor node.Survivor) error {
+	if node.WasBehindBackups(config, restore.PresentTimeline(survivor.Timelines)) {
+		return errors.New("nothing was changed, because this node has seen backups with writes that it lacks. " +
+			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are a drill's, add --ignore-backups")
+	}
 	if settings.Dir == "" {
 		a.Say("WARNING: the setting backup-dir is not set, so this node was not compared with the backups. Before you start it, "+
 			"run dcann backup list DIR: the name of a change file ends with its last Raft index and term. "+
@@ -40,7 +45,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, settings proces
 			catalog, survivor.Index, survivor.Term, t, t.Index)
 	}
 
-	if b, found := lastStaleBackup(files, backups.RegistrySeries(survivor.Country, name)); found {
+	if b, found := lastStaleBackup(files, backups.RegistrySeries(survivor.Country, config.Name)); found {
 		return fmt.Errorf("nothing was changed, because the stale backup %s may have writes that this node lacks. "+
 			"dcann restore --rehearse prints the index that the backups reach. If that is above %d, restore them. "+
 			"Otherwise add --ignore-backups", b.Path(), survivor.Index)

@@ -44,7 +44,7 @@ func TestRecoveryIsComparedWithBackups(t *testing.T) {
 			}
 		}
 
-		err := compareWithBackups(t.Context(), new(program.Session), process.BackupSettings{Dir: dir}, "n1", survivor)
+		err := compareWithBackups(t.Context(), new(program.Session), process.BackupSettings{Dir: dir}, node.Config{Name: "n1"}, survivor)
 		if advice == "" && err != nil {
 			t.Errorf("beside %s: got %v, want no refusal", file, err)
 		}

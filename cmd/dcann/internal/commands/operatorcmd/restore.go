@@ -46,7 +46,8 @@ node still has its data, see dcann cluster recover instead. disaster.md in the m
 
 The command unpacks the full backup that leads to the latest recovery point, and replays all nodes'
 change files, verifying the state hash after each. A failed restore leaves nothing behind. If you
-name a single backup, the change files beside it are replayed too, or else those of --changes.
+name a single backup, the change files beside it are replayed too, or else those of --changes. If
+backup-dir has later ones, you must choose between --changes and --no-changes.
 
 The last checkpoint in the files must be signed by a key that you trust: the node's checkpoint key,
 or one from the policies that follow from its policy file, from its root zone, or from --trust. The
@@ -123,6 +124,9 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 
 	if err := o.Locate(settings, args); err != nil {
 		return config, err
+	}
+	if o.Rehearsing { // a test of certain files loses nothing
+		o.BackupDir = ""
 	}
 	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {
 		return config, program.Usagef("--no-changes restores one backup alone: name that backup, and leave out --changes and --until")

@@ -123,7 +123,7 @@ func explainRecovery(session *program.Session, inv *walletdir.Inventory, d *wall
 	at := slices.IndexFunc(stack, func(s registry.EffectiveOperation) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
 		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
-			signing.InOneLine(inv.Did(s.Seq)))
+			signing.InOneLine(inv.Undone(s.Seq)))
 	}
 	if d.Record.Kind == registry.Passport {
 		session.Say("if you made all these changes and have only lost a key, " +

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -64,6 +65,8 @@ fails if a restored node has not started its new log.`,
 	return c
 }
 
+var hasWitness = regexp.MustCompile(`(?m)^\s*witness\s`)
+
 func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
 	var old []byte
@@ -100,6 +103,9 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	}
 	if old == nil && witnesses == "" {
 		notes = append(notes, "the file requires no witness: to replace a file that does, pass that one as --from")
+	}
+	if witnesses != "" && old != nil && !hasWitness.Match(old) {
+		notes = append(notes, "WARNING: the registry has witnesses, but the file of --from lists none: pass the file that was published")
 	}
 	if notes != nil {
 		s.Say("%s", strings.Join(notes, "; "))

@@ -50,7 +50,8 @@ Bundles older than 5 minutes are rejected, because the record may have changed. 
 verify an old bundle as of its own time. If one of its signing keys has since been retired, you need
 the trust file from the day that you saved it.
 
-Each file is reported. The exit code is 0 if all bundles and grants are valid, and 1 otherwise.`,
+Each file is reported. The exit code is 0 if all bundles and grants are valid, and 1 if one is
+invalid. It is 2 if a check cannot be made, as when a file or the bundle for a grant is missing.`,
 		Example: `  dcann verify --trust trust.txt bundle.json
   dcann verify --trust trust.txt vault.json alice.json
   dcann verify --trust trust.txt alice.json alice.grant
