@@ -79,7 +79,7 @@ func Public(history *registry.Replay, seq uint64) []string {
 		switch e[i].Text {
 		case unnamedChange:
 			e[i].Text = "strands changed"
-		case identityChanged: // the history does not say which identity was accredited at that time
+		case identityChanged, identityReturned: // the history does not say which identity was accredited at that time
 			e[i].Text = "identity changed: only the accredited identity is active"
 		}
 	}
@@ -121,7 +121,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	e.rotation(before.Rotation, op.Record.Rotation)
 	e.listed(before, op.Record, inv.thefts(op))
 	if l.Kind == registry.Organisation {
-		e.organisation(before, op.Record, inv.restoresIdentity(op), inv.country)
+		e.organisation(before, op.Record, inv.identityEffect(op), inv.country)
 		return e
 	}
 	return append(e, inv.strandEffects(before.Strands, op, complete)...)

@@ -60,20 +60,30 @@ func endpointText(at registry.Endpoint) string {
 	return strings.TrimSuffix(at.URL+" ("+at.Protocol+")", " ("+registry.ProtocolHTTP+")")
 }
 
-// restoresIdentity reports whether op returns to the identity that is accredited.
-func (inv *Inventory) restoresIdentity(op registry.Content) bool {
-	last, _ := inv.History.Accreditation()
-	accredited, err := inv.History.RecordAt(last.Seq)
-	if err != nil || accredited == nil || last.Status != registry.OrgActive {
-		return false
+// identityEffect returns what it means if op changes the organisation's identity.
+func (inv *Inventory) identityEffect(op registry.Content) Effect {
+	returnsTo := func(o registry.Accepted) bool {
+		return o.Operation.Seq < op.Seq && o.Operation.Record != nil && o.Operation.Record.SameIdentity(op.Record)
 	}
-	return last.Seq < op.Seq && accredited.SameIdentity(op.Record)
+
+	last, _ := inv.History.Accreditation()
+	known := last.Status == registry.OrgActive // the history of a signer has operations, but no accreditation
+	switch {
+	case known && returnsTo(inv.History.Operations()[last.Seq]):
+		return Effect{Text: "identity changed back to the accredited one"}
+	case !known && slices.ContainsFunc(inv.History.Operations(), returnsTo):
+		return Effect{Text: identityReturned, Loss: true}
+	}
+	return Effect{Text: identityChanged, Loss: true}
 }
 
-const identityChanged = "identity changed: the organisation is not active until the new identity is accredited; meanwhile, " +
-	"grants to it are paused, and the strands in its vault show no endpoints"
+const (
+	identityChanged = "identity changed: the organisation is not active until the new identity is accredited; meanwhile, " +
+		"grants to it are paused, and the strands in its vault show no endpoints"
+	identityReturned = "identity changed back to an earlier one: if that one is still accredited, the organisation is active at once"
+)
 
-func (e *Effects) organisation(before, after *registry.Record, restoresIdentity bool, country func(registry.Country) string) {
+func (e *Effects) organisation(before, after *registry.Record, identity Effect, country func(registry.Country) string) {
 	member := func(name string, of func(*registry.Record) string) {
 		switch was, is := of(before), of(after); {
 		case was == is:
@@ -89,12 +99,8 @@ func (e *Effects) organisation(before, after *registry.Record, restoresIdentity 
 	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
 	member("domain", func(r *registry.Record) string { return r.Domain })
 	member("LEI", func(r *registry.Record) string { return r.LEI })
-	switch {
-	case before.Kind == "" || before.SameIdentity(after):
-	case restoresIdentity:
-		e.add(false, "identity changed back to the accredited one")
-	default:
-		e.add(true, identityChanged)
+	if before.Kind != "" && !before.SameIdentity(after) {
+		*e = append(*e, identity)
 	}
 
 	member("endpoints", func(r *registry.Record) string {

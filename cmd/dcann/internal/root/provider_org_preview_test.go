@@ -69,6 +69,6 @@ func TestUndoneRenameAnnouncesNoOutage(t *testing.T) {
 		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
 		p.runLine("org update DID --yes --key ./new.pem --name Other").expect(program.ExitOK, "not active until")
 		p.runLine("passport recover --key ./owner.pem --keep-keys --yes DID").
-			expect(program.ExitOK, "to be undone", "identity changed back to the accredited one", "!not active")
+			expect(program.ExitOK, "to be undone", "identity changed back to an earlier one", "!not active")
 	})
 }
