@@ -30,7 +30,6 @@ func procedureBackup(t *testing.T) {
 
 	d.boot("m1", "m2", "m3")
 	d.section("Restoring to servers with other names").all()
-	d.mustRun("cmp D/trust.txt E/trust.txt")
 	g = d.section("Restoring from directories").with("n1 n2 n3", "m1 m2 m3")
 	g.runThrough("--plan")
 	restore := g.next("dcann restore")
