@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -32,6 +33,13 @@ import (
 // returns its URL and the file of its accreditation key.
 func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string) {
 	t.Helper()
+	address, accreditation, _ = stoppableDevNode(t, change...)
+	return address, accreditation
+}
+
+// stoppableDevNode is devNode for a test that stops the node before its end.
+func stoppableDevNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string, stop func()) {
+	t.Helper()
 	data := t.TempDir()
 	config := node.Config{Data: data, HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20}
 	config.Clock = steadyClocks{}
@@ -44,15 +52,16 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 		t.Fatal(err)
 	}
 
-	ctx, stop := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
-	t.Cleanup(func() {
-		stop()
+	stop = sync.OnceFunc(func() {
+		cancel()
 		if err := errors.Join(<-ended, n.Close()); err != nil {
 			t.Error(err)
 		}
 	})
+	t.Cleanup(stop)
 
 	select {
 	case <-n.Ready():
@@ -61,7 +70,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 	}
 
 	awaitFirstCheckpoint(t, n.URL())
-	return n.URL(), filepath.Join(data, node.AccreditationFile)
+	return n.URL(), filepath.Join(data, node.AccreditationFile), stop
 }
 
 // awaitFirstCheckpoint waits until a new registry has published its log. A node is ready before that.

@@ -2,12 +2,15 @@ package root
 
 import (
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -122,11 +125,19 @@ func TestRevocationSucceedsAfterErase(t *testing.T) {
 
 func TestExpiredGrantCannotBeRenewed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		d := newDeployment(t)
+		address, accreditation, stop := stoppableDevNode(t)
+		d := newDeploymentAt(t, address, accreditation)
 		p, _ := d.addHolder(d.addVault("Vault"))
 		g := d.approve(p, "--days", "1")
 
+		stop() // a day of heartbeats and checkpoints would take minutes
 		time.Sleep(25 * time.Hour)
+		devNode(t, func(c *node.Config) {
+			c.Data = filepath.Dir(accreditation)
+			c.HTTP = strings.TrimPrefix(address, "http://")
+		})
+		testkit.Until(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // it needs a recent seal
+
 		p.expectExit(program.ExitRefused, "start at the company's site", "grant", "renew", "--yes", string(g.name))
 		p.expectGrants("expired")
 	})
