@@ -27,11 +27,13 @@ func (o *operator) joinSlowly() error {
 
 	began := time.Now()
 	replica := o.Replica()
-	if err := o.join(replica); err != nil {
-		return err
-	}
+	joined := make(chan error, 1)
+	go func() { joined <- o.join(replica) }() // it returns only after the copy
 	defer o.sender.Store(nil)
 	if err := o.disturbCopy(); err != nil {
+		return err
+	}
+	if err := <-joined; err != nil {
 		return err
 	}
 
@@ -117,7 +119,7 @@ func scrubbedIndex(n *fleet.Node) (uint64, error) {
 	return index, err
 }
 
-// join starts a node, and makes it a member.
+// join starts a node, makes it a member, and waits until it serves lookups.
 func (o *operator) join(n *fleet.Node) error {
 	if err := n.Start(); err != nil {
 		return err
