@@ -115,7 +115,7 @@ func (r *run) putNew(s *strand, size int) (name string) {
 
 func (r *run) putAs(s *strand, name string, size int) {
 	content := r.newContent(s, size)
-	r.act("put", s, func(res result) { s.add(name, content, res) }, r.device(), "vault put %s/%s upload", s.name, name)
+	r.act("put", s, func(res result) { s.add(name, content, res) }, r.device(), "vault put --yes %s/%s upload", s.name, name)
 }
 
 // append has a company add a file, if the strand has a live grant.
