@@ -79,6 +79,7 @@ func changesOf(r Range) ChangeStream {
 }
 
 func newIdentity(t *testing.T) *age.X25519Identity {
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	check(t, err)
 	return identity

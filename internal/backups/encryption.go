@@ -31,6 +31,7 @@ func NeedsEncryption(country registry.Country) bool { return country != "" && !c
 
 // NewKey returns the text of a new key file, as age-keygen writes it, and its recipient.
 func NewKey() (file []byte, recipient string, _ error) {
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		return nil, "", err

@@ -160,6 +160,7 @@ func TestUnseal(t *testing.T) {
 	}
 
 	// These files do not open even with the right passphrase. Each value is a part of the wanted error.
+	//lint:ignore SA1019 X25519 keys are supported
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
 	tests := map[string]string{
 		binary[:len(binary)-1]:                   "damaged",

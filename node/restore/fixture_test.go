@@ -82,6 +82,7 @@ func newHistory(t *testing.T) *history {
 }
 
 func newKey(t *testing.T) *age.X25519Identity {
+	//lint:ignore SA1019 X25519 keys are supported
 	key, err := age.GenerateX25519Identity()
 	check(t, err)
 	return key

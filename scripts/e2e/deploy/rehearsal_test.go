@@ -30,8 +30,10 @@ func TestRehearsalAlertFires(t *testing.T) {
 	host := testkit.Loopback()
 	dcann := func(line string) string { return run(t, dir, strings.Fields("dcann "+line)...) }
 
+	//lint:ignore SA1019 X25519 keys are supported
 	inSafe, err := age.GenerateX25519Identity()
 	check(t, err)
+	//lint:ignore SA1019 X25519 keys are supported
 	second, err := age.GenerateX25519Identity()
 	check(t, err)
 	settings := fmt.Sprintf("backup-dir: s3://vault/registry\nbackup-endpoint: %s\nbackup-recipients: [%s, %s]\n",

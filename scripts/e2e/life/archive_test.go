@@ -36,6 +36,7 @@ type timer struct {
 
 // newArchive names the bucket in each voter's settings, makes their full backups, and starts their timers.
 func newArchive(o *operator, b *bucket) *archive {
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	o.must(err)
 	o.must(os.WriteFile(o.path(identityFile), []byte(identity.String()+"\n"), 0o600))

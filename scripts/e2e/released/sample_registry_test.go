@@ -62,6 +62,7 @@ func storeRegistry(s *site) {
 	s.recordOutput("watch --until-now")
 	s.Run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
 
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	s.Must(err)
 	s.Save("backup-key.txt", identity.String())

@@ -119,6 +119,7 @@ func (d *workspace) grow() {
 // growTo founds a registry on n0, with the first day's settings for backups, and joins these nodes.
 func (d *workspace) growTo(names ...string) {
 	d.t.Helper()
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	d.must(err)
 	d.mustRun("dcann cluster init --dir D --country xa --log-host registry.fr.example --node n0=n0.fr.example:7500,localhost:7400 " +

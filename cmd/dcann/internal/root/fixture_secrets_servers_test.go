@@ -68,6 +68,7 @@ func leakBackupKey(t *testing.T) leak {
 	f.start()
 
 	backUpTo := func(keyFile string) {
+		//lint:ignore SA1019 X25519 keys are supported
 		key := rogue.Must(age.GenerateX25519Identity())
 		f.writeFile(keyFile, key.String()+"\n")
 		f.expectGate(program.ExitOK, "", "backup", "--to", f.file("backup.age"), "--recipient", key.Recipient().String())

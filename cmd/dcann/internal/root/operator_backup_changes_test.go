@@ -25,6 +25,7 @@ import (
 func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
+		//lint:ignore SA1019 X25519 keys are supported
 		identity, err := age.GenerateX25519Identity()
 		n.check(err)
 		n.flags = append(n.flags, "--recipient", identity.Recipient().String())

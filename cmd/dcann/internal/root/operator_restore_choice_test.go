@@ -88,6 +88,7 @@ func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
 		var keys [2]*age.X25519Identity
 		for i := range keys {
 			var err error
+			//lint:ignore SA1019 X25519 keys are supported
 			keys[i], err = age.GenerateX25519Identity()
 			n.check(err)
 		}
@@ -161,8 +162,10 @@ func TestRestoreTakesAnyWayThatExists(t *testing.T) {
 		last := n.writeAndBackUpChanges().File
 		want := n.stateHash("backup", "show", last)
 
+		//lint:ignore SA1019 X25519 keys are supported
 		own, err := age.GenerateX25519Identity()
 		n.check(err)
+		//lint:ignore SA1019 X25519 keys are supported
 		other, err := age.GenerateX25519Identity()
 		n.check(err)
 		identity := n.writeFile("identity", own.String())
@@ -199,6 +202,7 @@ func TestRestoreTakesAnyWayThatExists(t *testing.T) {
 
 func TestConfigCheckWarnsOfBucketWithoutRecipient(t *testing.T) {
 	p := newPerson(t, "")
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

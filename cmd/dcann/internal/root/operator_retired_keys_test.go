@@ -22,7 +22,9 @@ func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1", "next.pem")
 		read := func(name string) string { return string(rogue.Must(os.ReadFile(p.file(name)))) }
+		//lint:ignore SA1019 X25519 keys are supported
 		retired := rogue.Must(age.GenerateX25519Identity()).Recipient().String()
+		//lint:ignore SA1019 X25519 keys are supported
 		current := rogue.Must(age.GenerateX25519Identity()).Recipient().String()
 		p.runLine("cluster init --dir ./D --country xa --set backup-recipients=%s %s", retired, nodeFlagsFor("--node", "129"))
 		add := "cluster init --dir ./D" + nodeFlagsFor("--add", "4")

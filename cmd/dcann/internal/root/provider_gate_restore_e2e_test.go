@@ -68,6 +68,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 
 // backUpToBucket adds a destination to the gate's settings, and writes backup-key.txt.
 func (f *gateFixture) backUpToBucket(endpoint string) {
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	f.check(err)
 	f.check(os.WriteFile(f.file("backup-key.txt"), []byte(identity.String()), 0o600))

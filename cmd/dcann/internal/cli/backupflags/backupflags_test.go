@@ -35,6 +35,7 @@ func saveWithFlags(t *testing.T, stdout io.Writer, from backups.Source, flags ..
 }
 
 func newAgeIdentity(t *testing.T) *age.X25519Identity {
+	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

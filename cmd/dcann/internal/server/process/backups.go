@@ -149,6 +149,7 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
 	}
 
+	//lint:ignore SA1019 X25519 keys are supported
 	recipients, err := age.ParseRecipients(TrimLines(text))
 	if err != nil {
 		return nil, fmt.Errorf("%w: expected a public key of age-keygen, which begins with age1", err)
