@@ -16,6 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// specVersion is the version of TUF that the board's files name. Each member's program builds these files from the proposal, so
+// all releases must write the same value, whatever go-tuf's default is. Otherwise their signatures would not fit together.
+const specVersion = "1.0.31"
+
 // Board says who may sign the root zone, the list of all countries' registries. The zone is a repository of The Update
 // Framework (TUF), and a Board is the content of its root file. The members are people, who sign changes offline. The
 // online key is on a server, and regularly signs that the zone is still current. All keys are Ed25519 keys.
@@ -88,6 +92,7 @@ func (b *Board) check(test bool) error {
 // root returns an unsigned root file with version 1 for the board. b must have passed check.
 func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	root := metadata.Root(expires)
+	root.Signed.SpecVersion = specVersion
 
 	// add gives a key these roles, and returns its key id.
 	add := func(multikey jws.Multikey, threshold int, roles ...string) string {

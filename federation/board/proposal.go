@@ -202,6 +202,7 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 	sum := sha256.Sum256(text)
 	d.countries = federation.File{Name: federation.TargetFile(sum[:]), Text: text}
 	d.targets = metadata.Targets(expires)
+	d.targets.Signed.SpecVersion = specVersion
 	d.targets.Signed.Version = p.Version
 	d.targets.Signed.Targets[federation.Target] = &metadata.TargetFiles{Length: int64(len(text)),
 		Hashes: metadata.Hashes{"sha256": sum[:]}}
