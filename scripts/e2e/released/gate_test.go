@@ -81,6 +81,7 @@ func (s *site) putBack() {
 func TestMovedJournalKeepsRevocations(t *testing.T) {
 	s := previousSite(t)
 	g := s.StartGate("--revocations gate/revocations")
+	g.Line = strings.Replace(g.Line, " --revocations revocations", "", 1) // today's program refuses a second value
 	s.StopServer("gate", syscall.SIGTERM)
 	proc.Output(t, exec.Command("cp", "-a", s.Path("gate"), s.Path("copy")))
 	s.Start("gate", "%s", g.Line)
@@ -94,7 +95,7 @@ func TestMovedJournalKeepsRevocations(t *testing.T) {
 	s.StopServer("gate", syscall.SIGTERM)
 
 	s.Must(os.Mkdir(s.Path("journal"), 0o700))
-	moved := g.Line + " --revocations journal/revocations"
+	moved := strings.Replace(g.Line, "gate/revocations", "journal/revocations", 1)
 	s.ExpectFailure("the gate's earlier one does", "%s", moved)
 	proc.Output(t, exec.Command("sh", "-c", `mv "$1"/gate/revocations* "$1"/journal/`, "sh", s.Path(".")))
 
@@ -123,7 +124,7 @@ func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
 	s.putBack()
 	s.Start("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
-	s.awaitRevoked()
+	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
 }
 
 // awaitRevoked waits until the shop is told that the first grant is revoked. It uses no wallet, which would repeat a lost

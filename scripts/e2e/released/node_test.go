@@ -93,8 +93,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	s.expectRegistryWorks(r)
 }
 
-// Below cluster version 8, nodes of both releases apply an entry with a bad signature, so they stay equal. From version 8 on,
-// they reject one.
+// Nodes of both releases reject an entry with a bad signature, so they stay equal.
 func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 	s := previousSite(t)
 	s.current = proc.Binary(t, "chaos")
@@ -127,13 +126,10 @@ func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 		s.StopServer(node, syscall.SIGTERM)
 		s.Serve(node)
 		s.AwaitHealthy(urls)
-		s.Must(submitDamaged())
+		if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
+			t.Errorf("a damaged write after the upgrade of %s: got %v, want a refusal", node, err)
+		}
 		s.AwaitText(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
-	}
-
-	s.raiseClusterVersion()
-	if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
-		t.Errorf("a damaged write at version 8: got %v, want a refusal", err)
 	}
 	s.Run("resolve --registry %s %s", urls[2], strings.Join(w.stop(), " "))
 }
