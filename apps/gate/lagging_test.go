@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
@@ -56,4 +57,34 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 			})
 		})
 	}
+}
+
+// After a sale, a wallet signs for the new epoch while a gate still has the company's old record in its cache.
+func TestCachedEpochDoesNotRefuseNewGrant(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		old := s.giveGrant(nil)
+		s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
+		sibling := s.vault.Sibling()
+		s.vault.Serve(sibling)
+		s.noError(s.read(s.shopSession(old)))
+		s.vault.Serve(s.vault.Gate)
+
+		lagging := s.Lagging(true)
+		s.shop.Accredit(registry.OrgActive, 2)
+		content := s.draft()
+		content.Grantee.Epoch = 2
+		g := must(content.Sign(s.alice.Grant))
+
+		s.World.Fail(s.shop.ID, gatetest.Down)
+		s.wantReason(grant.CountryUnreachable, errOf(s.holder().Deposit(t.Context(), g)))
+
+		s.World.Fail(s.shop.ID, lagging)
+		s.Pass(5 * time.Second)
+		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
+
+		s.vault.Serve(sibling)
+		s.noError(s.read(s.shopSession(g)))
+		s.wantReason(grant.EpochChanged, s.read(s.shopSession(old)))
+	})
 }

@@ -99,7 +99,8 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 	f.Provider = provider.WithMaxAge(maxAge, f.Now)
 	f.Holder = ac.Parties.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
 	if !content.Open() {
-		f.Grantee = ac.Parties.Get(ctx, content.Grantee.ID).WithMaxAge(maxAge, f.Now)
+		grantee := ac.Parties.Get(ctx, content.Grantee.ID)
+		f.Grantee = ac.Parties.AtEpoch(ctx, grantee, content.Grantee.Epoch).WithMaxAge(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)

@@ -115,7 +115,7 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *part
 	// check runs grant.Check for each place, with the grantee's record from resolve.
 	check := func(resolve func(context.Context, registry.ID) *parties.Resolved) error {
 		if !g.Open() {
-			grantee = resolve(ctx, g.Grantee.ID)
+			grantee = gs.Parties.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
 			f.Grantee = grantee.WithMaxAge(parties.MaxProofAge, now)
 		}
 		for _, p := range all {

@@ -115,7 +115,7 @@ type Resolver struct {
 	refreshes singleflight.Group
 	store     rows.Store
 	lookups   *limit.Rates  // per client address
-	rechecks  *limit.Rates  // of missing records, for all clients together
+	rechecks  *limit.Rates  // of missing records and of epochs, for all clients together
 	timeout   time.Duration // after which the resolver gives up a silent node
 	now       func() time.Time
 	log       *slog.Logger
@@ -247,6 +247,33 @@ func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Accou
 		return &Resolved{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
+}
+
+// AtEpoch returns an organisation's record p, unless a grant names a later epoch than p has. The holder has then seen a newer
+// record, so AtEpoch asks the registry for its newest. If that fails, the organisation is unproved: a cached epoch must not
+// refuse a new grant as one for another owner.
+func (ps *Resolver) AtEpoch(ctx context.Context, p *Resolved, epoch uint64) *Resolved {
+	if p.Record == nil || p.Epoch >= epoch {
+		return p
+	}
+
+	// Concurrent requests share one query. Any holder can cause it, so it counts against the limit of rechecks.
+	result, _, _ := ps.refreshes.Do("epoch "+string(p.ID), func() (any, error) {
+		unknown := &Resolved{ID: p.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}}
+		var everybody limit.Source
+		if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
+			return unknown, nil
+		}
+
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*ps.timeout)
+		defer cancel()
+		newest := resolver.Query{RecordOnly: true, Linearizable: true}
+		if resolver.Party(ps.resolver.Find(ctx, string(p.ID), newest)).Unproved != nil {
+			return unknown, nil
+		}
+		return ps.Find(ctx, p.ID, useCache), nil
+	})
+	return result.(*Resolved)
 }
 
 // Find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
