@@ -57,8 +57,9 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder st
 	return p, nil
 }
 
-// RemovePlace revokes the grants of the place at a path, and deletes the place as its holder could. A holder whose last
-// place is removed needs a new invitation.
+// RemovePlace deletes the place at a path as its holder could. It revokes the place's grants, unless the holder has moved
+// away. If there are live grants and the passport cannot be proved, it changes nothing, and fails with
+// grant.CountryUnreachable. A holder whose last place is removed needs a new invitation.
 func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 	return g.places.RemoveAt(ctx, path)
 }

@@ -152,13 +152,13 @@ func TestEraseBegunWithClockAheadIsFinished(t *testing.T) {
 	})
 }
 
-func TestEraseWaitsForNoProof(t *testing.T) {
+func TestEraseDeletesFilesWithoutProof(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newClockScene(t)
 		s.giveGrant(nil)
 
 		s.offset.Store(int64(year))
-		must(s.vault.Sibling().Customers().Erase(t.Context(), s.alice.ID))
+		must(s.vault.Sibling().Customers().BeginErase(t.Context(), s.alice.ID))
 		s.equal("blobs after the erase", len(s.blobNames()), 0)
 	})
 }

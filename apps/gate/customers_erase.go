@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -13,11 +14,18 @@ type Erased struct {
 	Known     bool  // the gate has found data of the customer
 	Searching bool  // the search for her remains goes on in the background: see Backlog.Erasures
 	Held      error // why the contents of her files are not deleted yet, or nil
+
+	// Undecided says why her grants have not ended yet, or is nil. She stays blocked, with the status erasing, and the gate
+	// finishes the erase once it can prove her passport.
+	Undecided error
 }
 
 // Erase ends a customer's grants, and permanently removes their places, files, trash, grants, receipts, profile and usage.
 // It also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. A restore with
 // the journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase.
+//
+// The grants of a customer who has moved away are stopped, and not revoked. That takes a fresh proof of the passport. Without
+// one, Erase deletes the files and fails, and the gate finishes the erase once it has a proof.
 //
 // Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data of the
 // customer.
@@ -27,6 +35,9 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	done, err := cs.eraseAndSearch(ctx, passport)
 	if err == nil && done.Held != nil {
 		err = fmt.Errorf("the customer's files are still in the bucket: %w", done.Held)
+	}
+	if err == nil && done.Undecided != nil {
+		err = fmt.Errorf("the customer's files are deleted, but their grants have not ended: %w", done.Undecided)
 	}
 	return done.Known, err
 }
@@ -49,6 +60,9 @@ func (cs *Customers) SearchesAtOnce(ctx context.Context) (bool, error) {
 // eraseAndSearch erases a customer, and searches the whole vault for her remains.
 func (cs *Customers) eraseAndSearch(ctx context.Context, passport registry.ID) (Erased, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
+	if errors.Is(err, grants.ErrUndecided) {
+		return cs.finishUndecided(ctx, err)
+	}
 	if err != nil {
 		return Erased{Known: known}, err
 	}
@@ -81,6 +95,9 @@ func (cs *Customers) eraseAndSearch(ctx context.Context, passport registry.ID) (
 // eraseAndQueue erases a customer, and leaves the search for her remains to the background.
 func (cs *Customers) eraseAndQueue(ctx context.Context, passport registry.ID) (Erased, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
+	if errors.Is(err, grants.ErrUndecided) {
+		return cs.finishUndecided(ctx, err)
+	}
 	if err != nil {
 		return Erased{Known: known}, err
 	}
@@ -96,4 +113,9 @@ func (cs *Customers) eraseAndQueue(ctx context.Context, passport registry.ID) (E
 	forgetErr := cs.parties.Forget(passport)
 	jobsErr := cs.maintenance.RunJobs(ctx) // deletes her blobs
 	return Erased{Known: known, Searching: true, Held: held}, errors.Join(forgetErr, jobsErr)
+}
+
+// finishUndecided deletes the blobs of a customer whose erase waits for a proof of her passport.
+func (cs *Customers) finishUndecided(ctx context.Context, why error) (Erased, error) {
+	return Erased{Known: true, Held: cs.eraser.Hold(ctx), Undecided: why}, cs.maintenance.RunJobs(ctx)
 }

@@ -2,12 +2,15 @@ package gate_test
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -60,21 +63,133 @@ func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
 	})
 }
 
-func TestEraseRevokesWithoutProofOfActivePassport(t *testing.T) {
-	for name, change := range map[string]func(*scene){
-		"registry down":   func(s *scene) { s.World.Fail(s.alice.ID, gatetest.Down) },
-		"passport closed": func(s *scene) { s.alice.Deactivate() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
-				s := newScene(t, nil)
-				g := s.giveGrant(nil)
-				s.leave()
-				change(s)
+// removals has each way in which a provider removes Alice's place.
+var removals = map[string]func(*scene) error{
+	"place remove":   func(s *scene) error { return s.vault.Gate.RemovePlace(s.Context(), s.path) },
+	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.Customers().Erase(s.Context(), s.alice.ID)) },
+}
 
-				must(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID))
-				s.wantReason(grant.Revoked, errOf(s.shopSession(g).Token(t.Context())))
+// whereabouts has what Alice may have done before a removal, with the reason that her grant's company must get.
+var whereabouts = map[string]struct {
+	act  func(*scene)
+	want grant.Reason
+}{
+	"stayed": {func(*scene) {}, grant.Revoked},
+	"left":   {(*scene).leave, grant.StrandGone},
+	"left and closed": {func(s *scene) {
+		s.leave()
+		s.alice.Deactivate()
+	}, grant.Revoked},
+}
+
+func TestRemovalRevokesUnlessTheHolderHasLeft(t *testing.T) {
+	for removal, remove := range removals {
+		for name, c := range whereabouts {
+			t.Run(removal+", "+name, func(t *testing.T) {
+				gatetest.Bubble(t, func(t *testing.T) {
+					s := newScene(t, nil)
+					g := s.giveGrant(nil)
+					c.act(s)
+
+					s.noError(remove(s))
+					s.wantReason(c.want, errOf(s.shopSession(g).Token(t.Context())))
+				})
 			})
-		})
+		}
+	}
+}
+
+func TestRemovalOfLeftPlaceKeepsGrantOnOtherStrand(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases)
+		g := s.giveGrant(func(c *grant.Content) { c.Paths = []string{s.path, other.Strand.Path} })
+		s.alice.Strands = []registry.Digest{other.Digest}
+		s.alice.Update()
+
+		s.noError(s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.noError(errOf(s.shopSession(g).Token(t.Context())))
+		s.noError(s.vault.Gate.RemovePlace(t.Context(), other.Strand.Path))
+		s.wantReason(grant.Revoked, errOf(s.shopSession(g).Token(t.Context())))
+	})
+}
+
+func TestRemovalOfPlaceNeedsProofOnlyForLiveGrants(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := s.giveGrant(nil)
+		s.World.Fail(s.alice.ID, gatetest.Down)
+
+		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.noError(s.read(s.shopSession(g)))
+
+		must(s.holder().Revoke(t.Context(), g.Name))
+		s.noError(s.vault.Gate.RemovePlace(t.Context(), s.path))
+	})
+}
+
+// wantErasing requires that Alice's erase has deleted her files, and has not ended her grant.
+func (s *scene) wantErasing(g *grant.Grant) {
+	s.Helper()
+	s.noError(s.vault.Gate.Sweep(s.Context()))
+	c := must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
+	s.equal("status", c.Status, "erasing")
+	s.equal("files", c.Files, int64(0))
+	s.equal("bytes", c.Bytes+c.DeletedBytes, int64(0))
+	s.equal("blobs", countBlobs(s), 0)
+
+	if err := errOf(s.shopSession(g).Token(s.Context())); err == nil || errors.Is(err, grant.Revoked) {
+		s.Errorf("a token request got %v, want a refusal that does not end the grant", err)
+	}
+}
+
+func countBlobs(s *scene) (n int) {
+	s.noError(s.vault.Config.Blobs.(storage.Lister).List(s.Context(), func(string) error {
+		n++
+		return nil
+	}))
+	return n
+}
+
+func TestEraseDuringOutageDecidesOnceTheRegistryIsBack(t *testing.T) {
+	for _, restored := range []string{"never", "from before the erase", "from during the erase"} {
+		for name, c := range whereabouts {
+			t.Run(name+", restored "+restored, func(t *testing.T) {
+				gatetest.Bubble(t, func(t *testing.T) {
+					ctx := t.Context()
+					journal := filepath.Join(t.TempDir(), "revocations")
+					s := &backupScene{scene: newScene(t, func(c *gate.Config) { c.Revocations = journal })}
+					g := s.giveGrant(nil)
+					s.noError(s.put("a.txt", "the earlier version is in the trash"))
+					var before, during bytes.Buffer
+					s.noError(s.vault.Gate.Backup(ctx, &before, true))
+
+					c.act(s.scene)
+					s.World.Fail(s.alice.ID, gatetest.Down)
+					if done := must(s.vault.Gate.Customers().BeginErase(ctx, s.alice.ID)); done.Undecided == nil {
+						t.Errorf("got %+v, want Undecided", done)
+					}
+					s.wantErasing(g)
+					s.noError(s.vault.Gate.Backup(ctx, &during, true))
+
+					backups := map[string][]byte{"from before the erase": before.Bytes(), "from during the erase": during.Bytes()}
+					if backup := backups[restored]; backup != nil {
+						s.noError(s.vault.Gate.Close())
+						s.vault.Config.Rows = nil
+						s.vault.Config.Blobs = nil
+						s.Stores(&s.vault.Config)
+						must(s.restore(backup, string(must(os.ReadFile(journal)))))
+					}
+					s.Pass(2 * time.Minute)
+					s.wantErasing(g)
+
+					s.World.Fail(s.alice.ID, nil)
+					s.Pass(time.Minute)
+					s.noError(s.vault.Gate.Sweep(ctx))
+					s.wantReason(c.want, errOf(s.shopSession(g).Token(ctx)))
+					s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.alice.ID)))
+				})
+			})
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package erase
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -31,6 +32,8 @@ type Eraser struct {
 
 // Erase blocks a customer, ends her grants, and removes her rows and her folders at an upstream. It leaves jobs that delete
 // her blobs, and queues the search for her remains. known is false if the store has no such customer.
+//
+// After grants.ErrUndecided, her files are deleted. Her grants and empty places stay until a job can prove her passport.
 func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	err := er.MarkErasing(ctx, passport)
 	if errors.Is(err, vault.NotFound) {
@@ -40,7 +43,16 @@ func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, 
 		return false, err
 	}
 
-	return true, er.removeData(ctx, er.Deleter.OnRequest(), passport)
+	ending := er.removeData(ctx, er.Deleter.OnRequest(), passport)
+	if !errors.Is(ending, grants.ErrUndecided) {
+		return true, ending
+	}
+
+	err = er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		t.Schedule(er.Provider.EarliestNow().Add(time.Minute), rows.JobErase, string(passport))
+		return nil
+	})
+	return true, cmp.Or(err, ending)
 }
 
 // MarkErasing blocks a customer, and writes her erase to the journal.
@@ -87,15 +99,10 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 		return err
 	}
 
-	if err := er.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
-		return err
-	}
-	if err := er.Grants.StopLeftBehind(ctx, passport); err != nil {
-		return err
-	}
-	const anyPlace = ""
-	if err := er.Grants.RevokeAll(ctx, passport, anyPlace); err != nil {
-		return err
+	ending := er.Grants.EndForProvider(ctx, passport, grants.AllPlaces)
+	undecided := errors.Is(ending, grants.ErrUndecided)
+	if ending != nil && !undecided {
+		return ending
 	}
 
 	for _, p := range ownPlaces {
@@ -105,6 +112,9 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	}
 
 	e := erasure{store: er.Store, trash: er.Trash, now: er.Now, holder: passport}
+	if undecided {
+		return cmp.Or(e.dropFiles(ctx), ending)
+	}
 	if err := e.run(ctx); err != nil {
 		return err
 	}
@@ -147,7 +157,7 @@ func (er *Eraser) CleanRows(ctx context.Context) error {
 	return er.Cleanup.Finish(ctx, rows.PrefixErasedRows)
 }
 
-// Resume is the job that finishes an erase after a failure.
+// Resume is the job that finishes an erase after a failure, or after grants.ErrUndecided.
 func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
 	return er.removeData(ctx, er.Deleter, passport)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
@@ -35,10 +36,29 @@ type erasure struct {
 	replayed bool
 }
 
-// Repeat removes the rows of a customer whose erase is known from a journal or a backup.
+// Repeat removes the rows of a customer whose erase is known from a journal or a backup. If the journal has
+// left a grant of hers live, the erase was still waiting for a proof of her passport. Repeat then removes only her files,
+// and leaves the rest to a job.
 func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
-	return e.run(ctx)
+	undecided, err := grants.HasLive(ctx, s, passport, now())
+	if err != nil {
+		return err
+	}
+	if !undecided {
+		return e.run(ctx)
+	}
+
+	if err := e.dropFiles(ctx); err != nil {
+		return err
+	}
+	return e.update(ctx, func(t *rows.Txn) {
+		a := t.Account(passport)
+		a.Blocked = true
+		a.Erasing = true
+		t.PutAccount(passport, a)
+		t.Schedule(rows.AtOnce, rows.JobErase, string(passport))
+	})
 }
 
 // Waiting is an erased customer whose remains Cleanup must still search for.
@@ -74,6 +94,36 @@ func (e erasure) run(ctx context.Context) error {
 	}
 }
 
+// dropFiles removes the customer's files and their deleted versions. It keeps her places, whose strands decide about her grants.
+func (e erasure) dropFiles(ctx context.Context) error {
+	for done := false; !done; {
+		if err := e.update(ctx, func(t *rows.Txn) { done = e.dropFilesBatch(t) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e erasure) dropFilesBatch(t *rows.Txn) (done bool) {
+	for _, p := range t.PlacesOf(e.holder) {
+		if t.DeleteBatch(rows.PrefixDamage+rows.PrefixFile+p.Path+"/") || !e.trash.DropFiles(t, p) {
+			return false
+		}
+	}
+	return !e.dropTrashBatch(t)
+}
+
+// dropTrashBatch removes one batch of the customer's trash. It reports whether it found any.
+func (e erasure) dropTrashBatch(t *rows.Txn) bool {
+	prefix := rows.PrefixTrash + string(e.holder) + "/"
+	for _, d := range rows.Scan[rows.TrashItem](t, prefix, "", rows.PageSize) {
+		if d.Value.File.Blob != "" { // otherwise it is a place
+			e.trash.DropFile(t, e.holder, d.Value.File)
+		}
+	}
+	return t.DeleteBatch(prefix) || t.DeleteBatch(rows.PrefixDamage+prefix)
+}
+
 func (e erasure) update(ctx context.Context, fn func(*rows.Txn)) error {
 	return e.store.Update(ctx, e.holder, func(t *rows.Txn) error { fn(t); return nil })
 }
@@ -100,13 +150,8 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 		return true
 	}
 
-	for _, d := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+holderKey, "", rows.PageSize) {
-		t.Schedule(rows.AtOnce, rows.JobDeleteBlob, d.Value.File.Blob)
-	}
-	for _, prefix := range []string{rows.PrefixTrash, rows.PrefixDamage + rows.PrefixTrash, rows.PrefixHolderPlace} {
-		if t.DeleteBatch(prefix + holderKey) {
-			return true
-		}
+	if e.dropTrashBatch(t) || t.DeleteBatch(rows.PrefixHolderPlace+holderKey) {
+		return true
 	}
 	if isGrantee(t, e.holder) {
 		return false

@@ -3,7 +3,6 @@ package grants
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/journal"
@@ -248,26 +247,6 @@ func (gs *Set) ResignEndings(ctx context.Context, list []vault.Held) {
 		}
 		list[i].Receipt = receipt
 	}
-}
-
-// RevokeAll revokes every live grant of a holder that covers the strand's folder at path. An empty path matches every grant.
-func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
-	return rows.Each(ctx, gs.Store, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
-		var row rows.Grant
-		if _, err := gs.Store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
-			return err
-		}
-
-		covers := path == "" || slices.Contains(row.Content.Paths, path)
-		if !row.IsLive() || !covers {
-			return nil
-		}
-		_, err := gs.End(ctx, journal.Ending{Grant: grant.Name(name)})
-		if errors.Is(err, errEndedUnsigned) {
-			return nil // the other grants must end too
-		}
-		return err
-	})
 }
 
 // Expire marks a grant as expired, which frees its share of the holder's quota.

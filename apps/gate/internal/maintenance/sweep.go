@@ -94,7 +94,7 @@ func (m *Sweeper) RunJobs(ctx context.Context) error {
 	m.forgetOldFailures()
 
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
-	run := &sweepRun{failure: m.Meter.Save(ctx), unsigned: map[string]bool{}}
+	run := &sweepRun{failure: m.Meter.Save(ctx), postponed: map[string]bool{}, silent: map[registry.Country]bool{}}
 
 	// A job can schedule further jobs, so repeat until none is due.
 	for {
@@ -143,7 +143,10 @@ type sweepRun struct {
 	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
 	failure      error // the error of the last job that failed
 
-	unsigned map[string]bool // by key, the receipts that have failed. The next sweep retries them, since a grantee waits for each
+	// postponed has the keys of unsigned receipts and of undecided erases. The next sweep retries them, since a grantee waits
+	// for each.
+	postponed map[string]bool
+	silent    map[registry.Country]bool // an erase has waited in vain for this registry, so the others do not
 }
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
@@ -163,14 +166,22 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 		if j.Kind == rows.JobPurge && run.purgesOnHold {
 			return nil
 		}
-		if _, paused := m.failedAt.Load(j.Key); paused || run.unsigned[j.Key] {
+		if _, paused := m.failedAt.Load(j.Key); paused || run.postponed[j.Key] {
 			return nil
 		}
 		if filesOnHold && m.deletesFiles(j.Kind) {
 			return nil
 		}
+		if j.Kind == rows.JobErase && run.silent[registry.ID(j.Subject).Country()] {
+			return nil
+		}
 
 		jobErr := m.runJob(ctx, j.Kind, j.Subject)
+		if errors.Is(jobErr, grants.ErrUndecided) { // the lookup has logged why
+			run.postponed[j.Key] = true
+			run.silent[registry.ID(j.Subject).Country()] = errors.Is(jobErr, grants.ErrSilentRegistry)
+			return nil
+		}
 		if errors.Is(jobErr, files.ErrDeletionOnHold) {
 			filesOnHold = true
 			return nil
@@ -187,7 +198,7 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 
 		run.failure = fmt.Errorf("%s: %w", j.Kind, jobErr)
 		if j.Kind == rows.JobReceipt {
-			run.unsigned[j.Key] = true
+			run.postponed[j.Key] = true
 		} else {
 			m.failedAt.Store(j.Key, m.Now())
 		}

@@ -3,9 +3,11 @@ package places
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/upstream"
@@ -174,8 +176,10 @@ func (ps *Set) RemoveAt(ctx context.Context, path string) error {
 		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
 	}
 
-	if err := ps.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
-		return err
+	err = ps.remove(ctx, p, journal.ByProvider)
+	if errors.Is(err, grants.ErrUndecided) {
+		return grant.Errorf(grant.CountryUnreachable, "the place has live grants, and was not removed: %v. "+
+			`To stop all access now, use "dcann gate customer block" or "dcann gate customer erase"`, err)
 	}
-	return ps.remove(ctx, p, journal.ByProvider)
+	return err
 }

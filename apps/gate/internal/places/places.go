@@ -215,7 +215,7 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) 
 	return ps.remove(ctx, p, byHolder)
 }
 
-// remove revokes the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder
+// remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder
 // asked.
 func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
@@ -230,14 +230,18 @@ func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 }
 
 // tryRemove is one attempt of remove. It leaves the place and returns false if the holder uploaded a grant during the
-// attempt, because that grant may not have been revoked.
+// attempt, because that grant may not have ended.
 func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
 		return false, err
 	}
 
-	if err := ps.Grants.RevokeAll(ctx, p.Holder, p.Path); err != nil {
+	endGrants := ps.Grants.RevokeAll
+	if by == journal.ByProvider {
+		endGrants = ps.Grants.EndForProvider
+	}
+	if err := endGrants(ctx, p.Holder, p.Path); err != nil {
 		return false, err
 	}
 

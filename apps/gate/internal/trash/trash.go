@@ -269,9 +269,8 @@ func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
 	t.Schedule(rows.AtOnce, rows.JobDeleteBlob, f.Blob)
 }
 
-// DropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
-// true.
-func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
+// DropFiles permanently removes one batch of a place's files. It returns true with the last batch.
+func (tr *Bin) DropFiles(t *rows.Txn, p rows.Place) (done bool) {
 	// First delete the rows that number the files' versions. If more are left, continue with the next batch.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
 	found := t.DeleteBatch(revisionKeys)
@@ -287,16 +286,17 @@ func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
 		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 
-	done = len(batch) < rows.PageSize
-	if done {
-		dropped.Places = 1
-	}
-
 	change.Add(-1, dropped)
 	accounts.AddPlaceUsage(t, p, change, change)
-	if !done {
+	return len(batch) < rows.PageSize
+}
+
+// DropPlace is like DropFiles, but removes the place too with the last batch.
+func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
+	if !tr.DropFiles(t, p) {
 		return false
 	}
+	accounts.AddPlaceUsage(t, p, rows.Usage{Places: -1}, rows.Usage{Places: -1})
 
 	for _, s := range p.Strands {
 		t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))

@@ -20,6 +20,7 @@ type erased struct {
 	// As in gate.Erased.
 	Searching bool   `json:"searching,omitzero"`
 	Held      string `json:"held,omitzero"`
+	Undecided string `json:"undecided,omitzero"`
 }
 
 func newEraseCommand(a *program.Session) *cobra.Command {
@@ -30,6 +31,9 @@ func newEraseCommand(a *program.Session) *cobra.Command {
 versions, grants, receipts, label and usage. With --upstream, it also deletes their folders there.
 This cannot be undone, so export their usage for the final bill first. The customer stays erased
 after a restore, provided that it replays the gate's revocation journal.
+
+The grants of a customer who has moved to another vault are stopped, and not revoked. If the
+passport's registry is down, the gate deletes the files now, and the rest once the registry is back.
 
 Finding orphaned files (see dcann gate file orphans) and a few other leftovers requires a scan of
 the whole vault. Unless the vault is tiny, the scan runs in the background, and the command says so.
@@ -69,6 +73,11 @@ func runErase(ctx context.Context, o *operator, in call) error {
 	if done.Held != "" {
 		o.Say("WARNING: the customer's files stay in the bucket for now: %s", done.Held)
 	}
+	if done.Undecided != "" {
+		o.Say("WARNING: the customer's grants give no access, but have not ended yet: %s", done.Undecided)
+		return o.Did(done, "erased the files of %s. The customer has the status erasing until the gate can prove the passport, "+
+			"and then the gate finishes the erase", in.Passport)
+	}
 	if done.Searching {
 		o.Say("still waiting: the search of the whole vault for the customer's orphaned files, invitation and other remains. "+
 			"The gate does it in the background, and logs its end for the customer %s. To search now, use --wait", gate.Alias(in.Passport))
@@ -100,6 +109,9 @@ func erase(ctx context.Context, cs *gate.Customers, c call) (erased, error) {
 	result := erased{Passport: c.Passport, Known: done.Known, Searching: done.Searching}
 	if done.Held != nil {
 		result.Held = done.Held.Error()
+	}
+	if done.Undecided != nil {
+		result.Undecided = done.Undecided.Error()
 	}
 	return result, err
 }
