@@ -14,6 +14,7 @@ const isGrant = (entry) => !entry.isDirectory() && !entry.name.startsWith('.')
 const entries = readdirSync('grants', { withFileTypes: true }).filter(isGrant)
 const rows = entries.flatMap(({ name }) => loadRow(`grants/${name}`))
 const cursors = existsSync('cursors.json') ? load('cursors.json') : {}
+const unconfirmed = new Set() // paused, or not checked although its provider's feed is unreadable
 
 function loadRow(file) {
   try {
@@ -53,15 +54,21 @@ async function check(row) {
     const due = name === row.name ? Math.min(now + 7 * 86_400, expiresAt / 1000) : 0
     update(row, { text, name, provider, due })
   }
+  if (state === 'paused') unconfirmed.add(row)
+  else unconfirmed.delete(row)
   if (state === 'ended') rmSync(row.file) // first delete all data that you have read under this grant
   if (state !== 'active') console.log(`${state} ${row.file}: ${reason}`)
 }
 
 async function sync(provider) {
   const stored = rows.filter((row) => row.provider === provider)
-  await markChanged(provider, stored).catch((error) => report(provider, error))
+  await markChanged(provider, stored).catch((error) => {
+    report(provider, error)
+    for (const row of stored) unconfirmed.add(row)
+  })
   for (const row of stored) if (row.due <= now) await check(row).catch((error) => fail(provider, error))
 }
 
 await Promise.all([...new Set(rows.map((row) => row.provider))].map(sync))
 save('cursors.json', cursors)
+if (unconfirmed.size > rows.length / 10) process.exitCode = 1

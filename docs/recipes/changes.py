@@ -15,6 +15,7 @@ key = Path("sign.pem").read_bytes()
 company = Company(id=env["COMPANY"], signing_key=key, resolver=env["RESOLVER"], allow_localhost=True)  # for the demo
 now = time.time()
 failures: list[Path] = []
+unconfirmed: set[Path] = set()  # paused, or not checked although its provider's feed is unreadable
 
 
 def load(file: Path) -> dict[str, Any] | None:
@@ -59,6 +60,10 @@ def check(file: Path) -> None:
     if status.state == "active":
         due = min(now + 7 * 86_400, grant.expires_at.timestamp()) if grant.name == rows[file]["name"] else 0
         update(file, text=grant.text, name=grant.name, provider=grant.provider, due=due)
+    if status.state == "paused":
+        unconfirmed.add(file)
+    else:
+        unconfirmed.discard(file)
     if status.state == "ended":
         file.unlink()  # first delete all data that you have read under this grant
     if status.state != "active":
@@ -71,6 +76,7 @@ def sync(provider: str) -> None:
         mark_changed(provider, stored)
     except (DcannError, OSError) as error:
         logging.error("%s: %s", provider, error)
+        unconfirmed.update(stored)
 
     for file in stored:
         try:
@@ -87,5 +93,5 @@ cursors = json.loads(cursor_file.read_text()) if cursor_file.exists() else {}
 with ThreadPoolExecutor(max_workers=100) as pool:
     list(pool.map(sync, {row["provider"] for row in rows.values()}))
 save(cursor_file, cursors)
-if failures:
+if failures or len(unconfirmed) > len(rows) / 10:
     sys.exit(1)

@@ -87,10 +87,10 @@ func TestChangesJob(t *testing.T) {
 	j.revoke("eve")
 	j.revoke("hal")
 	gate.Stop(syscall.SIGTERM)
-	j.run("a provider is down", "", "hal")
+	j.runAndExit(1, "a provider is down", "", "hal")
 	gate = s.startGate(t, "--http", address, "--sign-key", "own-2.pem", "--admin", "unix:own.sock")
 	front.failResumes.Store(true)
-	j.run("its feed works, but resume fails", "", "")
+	j.runAndExit(1, "its feed works, but resume fails", "", "")
 	front.failResumes.Store(false)
 	j.run("the next run retries", "", "eve")
 
@@ -154,6 +154,12 @@ func (j jobs) skipWeek() {
 // run runs both jobs that read the feed. resumed and deleted list rows by name. A row counts as resumed if it has a new grant or a later due time.
 func (j jobs) run(step, resumed, deleted string) {
 	j.t.Helper()
+	j.runAndExit(0, step, resumed, deleted)
+}
+
+// runAndExit is like run, for jobs that must exit with this code.
+func (j jobs) runAndExit(code int, step, resumed, deleted string) {
+	j.t.Helper()
 	for name := range strings.FieldsSeq(deleted) {
 		delete(j.stored, name)
 	}
@@ -168,7 +174,7 @@ func (j jobs) run(step, resumed, deleted string) {
 			return after[name].Name == before[name].Name && after[name].Due <= before[name].Due
 		})
 		wantLeft := slices.Sorted(maps.Keys(j.stored))
-		if got.Code != 0 || !slices.Equal(left, wantLeft) || strings.Join(changed, " ") != resumed {
+		if got.Code != code || !slices.Equal(left, wantLeft) || strings.Join(changed, " ") != resumed {
 			j.t.Fatalf("%s, %s: the job resumed %s and kept %s, want [%s] and %s. It exited with %d:\n%s%s",
 				step, l.name, changed, left, resumed, wantLeft, got.Code, got.Stdout, got.Stderr)
 		}
