@@ -64,7 +64,8 @@ func (s *firstSettings) add(to *pflag.FlagSet) {
 		"scopes that logins may request: profile, email, address, purchases, transactions, listening, viewing")
 	f.StringVar(&s.Purpose, "purpose", "ServiceProvision", "why you need the data: see dcann vocabulary")
 	f.StringVar(&s.Life, "life", "P365D", "how long a grant lasts")
-	f.StringVar(&s.Retention, "retention", "P30D", "maximum time that you promise to retain the data")
+	f.StringVar(&s.Retention, "retention", "",
+		"promise to delete data within this time of reading it, such as P30D; your application must track that itself")
 	f.StringArrayVar(&s.RedirectURIs, "redirect-uri", nil, "your application's login callback `URL`; can be repeated")
 	f.StringVar(&s.Webhook, "webhook", "", "`URL` where your application receives events")
 	f.StringArrayVar(&s.wallets, "wallet-url", nil, "`URL` of a wallet that the login page suggests; can be repeated")
