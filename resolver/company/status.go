@@ -47,10 +47,15 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	if g == nil || g.Exp == 0 || g.Grantee.ID != c.by.ID {
 		return Status{}, grant.Errorf(vault.Invalid, "expected a stored grant to the company %s, from grant.Parse", c.by.ID)
 	}
-	now, err := c.registryTime(ctx)
+	self, err := c.ownRecord(ctx)
 	if err != nil {
 		return Status{}, err
 	}
+	if reason := voidedBy(self, g); reason != "" {
+		return Status{Ended, reason, g}, nil
+	}
+	now := self.Proof.AsOf.Millis().Time() // never ahead of the registry's clock
+
 	if err := c.checkOwnKey(ctx); err != nil {
 		return Status{}, err
 	}
@@ -95,6 +100,31 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	return Status{Paused, failure.Reason, g}, nil
 }
 
+// Voided returns why the company's own record has ended a stored grant: grant.EpochChanged after a sale or a merger, or
+// grant.GranteeInactive after its accreditation was revoked. It returns "" if no fresh proof shows either. Voided contacts
+// no vault, and Status includes its check.
+func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
+	self, err := c.findAnyStatus(ctx, c.by.ID)
+	if err != nil || g.Grantee.ID != c.by.ID {
+		return ""
+	}
+	return voidedBy(self, g)
+}
+
+// voidedBy decides by the company's record alone. A gate gives the same reasons for states that can pass: a suspension, or an
+// epoch that is lower than the grant's because the registry was restored.
+func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
+	switch org := self.Organisation; {
+	case org == nil || self.Proof.Stale:
+		return ""
+	case g.Grantee.Epoch != 0 && org.Epoch > g.Grantee.Epoch: // a grant that the caller has assembled may lack its epoch
+		return grant.EpochChanged
+	case org.Status == registry.OrgRevoked:
+		return grant.GranteeInactive
+	}
+	return ""
+}
+
 // checkOwnKey fails if the company's record lacks its signing key. No gate would name a successor then, so a renewed
 // grant would seem to end with its first expiry. A closed company has no keys, and its grants do end.
 func (c *Company) checkOwnKey(ctx context.Context) error {
@@ -112,22 +142,22 @@ func (c *Company) checkOwnKey(ctx context.Context) error {
 	})
 }
 
-// registryTime returns the time of the proof of the company's own record. It is never ahead of the registry's clock.
-func (c *Company) registryTime(ctx context.Context) (time.Time, error) {
+// ownRecord resolves the company's own record, even if it is deactivated.
+func (c *Company) ownRecord(ctx context.Context) (*resolver.Result, error) {
 	self, err := c.findAnyStatus(ctx, c.by.ID)
 	if err != nil {
 		if unproved := resolver.Party(nil, err).Unproved; unproved != nil {
-			return time.Time{}, unproved
+			return nil, unproved
 		}
-		return time.Time{}, grant.Errorf(grant.GranteeInactive, "the company %s does not exist", c.by.ID)
+		return nil, grant.Errorf(grant.GranteeInactive, "the company %s does not exist", c.by.ID)
 	}
 
 	// The resolver returns a cached record even after the deadline. Fail here, or the vault would count as down without
 	// being queried.
 	if err := ctx.Err(); err != nil {
-		return time.Time{}, fmt.Errorf("resolve the company %s: %w", c.by.ID, err)
+		return nil, fmt.Errorf("resolve the company %s: %w", c.by.ID, err)
 	}
-	return self.Proof.AsOf.Millis().Time(), nil
+	return self, nil
 }
 
 // passportHasEnded reports whether a passport is proved to be gone permanently. An absent one may return after a restore.

@@ -43,6 +43,10 @@ type vector struct {
 	Grant                           grant.Name
 	Reason                          grant.Reason
 	State                           company.State
+	Successor                       *struct {
+		Provider registry.ID
+		Name     grant.Name
+	}
 
 	shared *vectorFile
 }
@@ -59,7 +63,7 @@ func (v vector) Find(_ context.Context, id string, q resolver.Query) (*resolver.
 	switch {
 	case found == nil:
 		return nil, &resolver.Error{Kind: resolver.Absent}
-	case found.Proof.Stale: // in Go, the resolver decides that with Options.MaxStale
+	case found.Proof.Stale && v.State == "": // in Go, the resolver decides that with Options.MaxStale
 		return nil, &resolver.Error{Kind: resolver.Unreachable}
 	case found.Status != registry.Active:
 		return nil, &resolver.Error{Kind: resolver.Gone, Result: found}
@@ -160,7 +164,11 @@ func (v vector) run(t *testing.T) {
 		access, err = c.Accept(t.Context(), rogue.Must(grant.ParseRequest(v.shared.Requests[v.Request])), query(v.Callback))
 	} else {
 		stored := rogue.Must(grant.Parse(v.shared.Grants[v.Stored]))
-		access, err = c.Resume(t.Context(), stored)
+		if v.Successor != nil {
+			access, err = c.ResumeAt(t.Context(), stored, v.Successor.Provider, v.Successor.Name)
+		} else {
+			access, err = c.Resume(t.Context(), stored)
+		}
 		if v.Grant != stored.Name {
 			successor = v.Grant
 		}

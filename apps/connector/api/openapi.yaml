@@ -378,7 +378,11 @@ components:
           type: string
           enum: [active, suspended, revoked, expired]
           description: You can access data only while this is `active`. A `suspended` permission may become active again.
-        reason: {type: string, description: "Why the permission is suspended, or `given-up` if your company ended it."}
+        reason:
+          type: string
+          description: >-
+            Why the permission is suspended. A revoked one has `given-up` if your company ended it, `epoch-changed` if your
+            company was sold, or `grantee-inactive` if its accreditation was revoked.
         scopes: {$ref: "#/components/schemas/Names", description: The scopes that the customer granted.}
         offer: {type: string, description: "The offer that the customer accepted, if any."}
         provider: {type: string, description: The identifier of the customer's vault provider.}
@@ -466,7 +470,7 @@ components:
             scopes: {$ref: "#/components/schemas/Names", description: The scopes that the customer granted.}
             offer: {type: string, description: "The offer that the customer accepted, if any."}
             expires: {$ref: "#/components/schemas/Time", description: When the permission expires.}
-            reason: {type: string, description: "Why the permission was suspended, or `given-up` if your company ended it."}
+            reason: {type: string, description: "Why the permission was suspended or revoked, as in a permission."}
             deleteBy:
               $ref: "#/components/schemas/Time"
               description: The deadline for deleting the data that you read under this permission.

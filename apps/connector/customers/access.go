@@ -28,6 +28,9 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 	switch p := c.Permission(permission); {
 	case p == nil:
 		return nil, ErrNotFound
+	case p.State == Revoked && (p.Reason == grant.EpochChanged || p.Reason == grant.GranteeInactive):
+		return nil, grant.Errorf(grant.Revoked, "the permission ended at %s, because the company was sold or lost its "+
+			"accreditation (%s)", p.Ended.Format(time.RFC3339), p.Reason)
 	case p.State == Revoked:
 		return nil, grant.Errorf(grant.Revoked, "the permission was revoked at %s: ask the customer again",
 			p.Ended.Format(time.RFC3339))
@@ -103,6 +106,9 @@ func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access
 	case Passing(refusal):
 		return refusal
 	default:
+		if voided, err := s.endIfVoided(ctx, p); voided {
+			return cmp.Or(err, refusal)
+		}
 		note = func(c *account, p *Permission) { c.suspend(p, why) }
 	}
 
@@ -110,6 +116,18 @@ func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access
 		return err
 	}
 	return refusal
+}
+
+// endIfVoided revokes a permission if the company's own record proves a sale or a revoked accreditation. No vault's word
+// does that.
+func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool, _ error) {
+	why := s.company.Voided(ctx, held.stored())
+	if why == "" {
+		return false, nil
+	}
+	return true, s.db.update(ctx, func(t *tx) {
+		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) }) // now, unless overdue
+	})
 }
 
 // Passing reports whether an error is a transient outage, which says nothing about a permission. TooLarge counts as an

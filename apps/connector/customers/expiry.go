@@ -40,6 +40,9 @@ func (c *account) applyStatus(p *Permission, status company.Status) {
 	case status.State == company.Ended && status.Reason == grant.Revoked:
 		c.end(p, Revoked, "", c.t.now)
 		return
+	case status.State == company.Ended && (status.Reason == grant.EpochChanged || status.Reason == grant.GranteeInactive):
+		c.end(p, Revoked, status.Reason, p.Expires())
+		return
 	case status.State == company.Ended:
 		c.end(p, Expired, "", p.Expires())
 		return

@@ -230,6 +230,9 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 		return err
 	}
 
+	if voided, err := q.store.endIfVoided(ctx, held); voided { // also if the vault is down
+		return err
+	}
 	if held.Overdue {
 		return q.store.checkExpiry(ctx, held)
 	}

@@ -2,6 +2,7 @@ package news_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -269,20 +270,67 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 	})
 }
 
-func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
-		s := newStoppedFixture(t)
-		s.poll = 50 * time.Millisecond
-		s.start()
-		h := s.newCustomer(s.vault)
-		testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
+func TestCompanysOwnRecordEndsPermissions(t *testing.T) {
+	for name, c := range map[string]struct {
+		status    registry.OrgStatus
+		epoch     uint64
+		vaultDown bool
+		event     string
+		reason    grant.Reason
+	}{
+		"sold":                 {registry.OrgActive, 2, false, "revoked", grant.EpochChanged},
+		"sold, vault is down":  {registry.OrgActive, 2, true, "revoked", grant.EpochChanged},
+		"revoked":              {registry.OrgRevoked, 1, false, "revoked", grant.GranteeInactive},
+		"suspended, and stays": {registry.OrgSuspended, 1, false, "suspended", grant.GranteeInactive},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newStoppedFixture(t)
+				s.poll = 50 * time.Millisecond
+				s.start()
+				h := s.newCustomer(s.vault)
+				testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
+				if c.vaultDown {
+					s.vault.Serve(http.NotFoundHandler())
+				}
 
-		// A new owner takes the company from epoch 1 to epoch 2. The connector asks the vault 90 seconds later.
-		s.shop.Accredit(registry.OrgActive, 2)
-		testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
-		s.Pass(91 * time.Second)
-		if got := s.expectEvents(h, "granted", "suspended"); got.Reason != grant.EpochChanged {
-			t.Errorf("got the reason %q, want %q", got.Reason, grant.EpochChanged)
+				// The connector checks the grants 90 seconds after it has seen the change.
+				s.shop.Accredit(c.status, c.epoch)
+				testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
+				s.Pass(91 * time.Second)
+				got := s.expectEvents(h, "granted", c.event)
+				if got.Reason != c.reason || got.DeleteBy.IsZero() == (c.event == "revoked") {
+					t.Errorf("got %+v, want the reason %q, and DeleteBy only with a revocation", got, c.reason)
+				}
+			})
+		})
+	}
+}
+
+func TestGatesWordAloneEndsNoPermission(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		s.stop()
+		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, vault.PathToken) {
+				s.vault.Gate.ServeHTTP(w, r)
+				return
+			}
+			w.Header().Set(vault.HeaderGate, "1")
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"error":"invalid_scope","reason":"epoch-changed"}`)
+		}))
+		time.Sleep(time.Hour) // the cached token expires
+		s.Pass(0)
+
+		if _, err := s.store.Access(s.Context(), "shop", h.ID, h.permission); !errors.Is(err, grant.EpochChanged) {
+			t.Errorf("got the error %v, want epoch-changed", err)
+		}
+		s.start()
+		if got := s.expectEvents(h, "granted", "suspended"); !got.DeleteBy.IsZero() {
+			t.Errorf("got the event %+v, want no DeleteBy", got)
 		}
 	})
 }

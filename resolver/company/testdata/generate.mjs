@@ -174,6 +174,18 @@ async function succeed(name, reason, flaw = {}) {
   add(`successor: ${name}`, reason, grant, flaw, { stored: flaw.base ?? 'minimal', tokens })
 }
 
+/** Adds a successor that the customer has named, because the stored grant's vault is gone. */
+async function rescue(name, reason, flaw = {}) {
+  const stored = await signGrant({})
+  const grant = await signGrant({ ...flaw, claims: { aud: two, replaces: stored.name, ...flaw.claims } })
+  const tokens = {
+    [`/one grant:${stored.name}`]: refusal('unavailable'),
+    [`/two grant:${grant.name}`]: flaw.response ?? token(grant, two),
+  }
+  const successor = { provider: two, name: grant.name, ...flaw.pointer }
+  add(`named successor: ${name}`, reason, grant, flaw, { stored: 'minimal', successor, tokens })
+}
+
 const withRecord = (record) => ({ records: { [record.id]: record } })
 const withCached = (record) => ({ cached: { [record.id]: record } })
 
@@ -336,6 +348,15 @@ await succeed('replaces another grant', 'false-successor', { claims: { replaces:
 await succeed('no provider', 'false-successor', { pointer: { provider: undefined } })
 await succeed('invalid name', 'false-successor', { pointer: { successor: '../holder' } })
 
+await rescue('in force', '')
+await rescue('revoked', 'revoked', { response: refusal('revoked') })
+await rescue('another passport', 'false-successor', { key: strangerKey, claims: { iss: stranger } })
+await rescue('replaces nothing', 'false-successor', { claims: { replaces: undefined } })
+await rescue('replaces another grant', 'false-successor', { claims: { replaces: await nameOf('other') } })
+await rescue('other terms', 'false-successor', { claims: { consideration: money } })
+await rescue('invalid name', 'false-successor', { pointer: { name: '../holder' } })
+await rescue('stale passport', 'country-unreachable', withRecord(stale(records[holder])))
+
 // The state of a stored grant. The grant "old" expired years before the company's clock, which must not matter.
 
 const statusVectors = []
@@ -353,7 +374,7 @@ Object.assign(grants, { old: old.text, foreign: foreign.text })
 function status(name, state, reason, situation) {
   const { after = -day, first, second, self = company(), stored = 'old', records, ...server } = situation
   const asOf = new Date((expiry + after) * 1000).toISOString()
-  const own = { [shop]: self && { ...self, proof: { asOf } } }
+  const own = { [shop]: self && { ...self, proof: { ...self.proof, asOf } } }
   const tokens = { [`/one grant:${old.name}`]: first, [`/two grant:${moved.name}`]: second }
   const grant = state && (state === 'active' && second ? moved.name : old.name)
   const result = { state, reason, grant }
@@ -390,6 +411,8 @@ const temporary = [
   'paused',
   'key-gone',
   'strand-gone',
+  'epoch-changed',
+  'grantee-inactive',
   'country-suspended',
   'from-a-newer-gate',
 ]
@@ -448,12 +471,21 @@ status('stale deactivation', 'paused', 'passport-inactive', { ...inactive, ...wi
 status('absent passport', 'paused', 'passport-inactive', { ...inactive, records: { [holder]: null } })
 status('revoked, and the passport is absent', 'ended', 'revoked', { ...says('revoked'), records: { [holder]: null } })
 
-for (const standing of ['suspended', 'revoked']) {
-  const self = company({ status: standing })
-  status(`${standing} company`, 'paused', 'grantee-inactive', { ...says('grantee-inactive'), self })
-}
+const unaccredited = (standing) => ({ ...says('grantee-inactive'), self: company({ status: standing }) })
+status('suspended company', 'paused', 'grantee-inactive', unaccredited('suspended'))
+status('pending company', 'paused', 'grantee-inactive', unaccredited('pending'))
+status('revoked company', 'ended', 'grantee-inactive', unaccredited('revoked'))
+status('stale revocation of the company', 'paused', 'grantee-inactive', {
+  ...says('grantee-inactive'),
+  self: stale(company({ status: 'revoked' })),
+})
 status('closed company', 'paused', 'grantee-inactive', { ...says('grantee-inactive'), self: deactivated(company()) })
-status('sold company', 'paused', 'epoch-changed', { ...works, self: company({ epoch: 3 }) })
+const buyer = company({ epoch: 3 })
+status('sold company', 'ended', 'epoch-changed', { ...says('epoch-changed'), self: buyer })
+status('sold company at a gate that issues a token', 'ended', 'epoch-changed', { ...works, self: buyer })
+status('sold company at a failing vault', 'ended', 'epoch-changed', { ...says('unavailable'), self: buyer })
+status('stale proof of a sale', 'paused', 'epoch-changed', { ...says('epoch-changed'), self: stale(buyer) })
+status('restored to a lower epoch', 'paused', 'epoch-changed', { ...says('epoch-changed'), self: company({ epoch: 1 }) })
 const withKey = (changes) => {
   const self = company()
   Object.assign(self.record.keys[0], changes)

@@ -150,6 +150,17 @@ export function readSuccessor({ provider, successor }, followed) {
 }
 
 /**
+ * @param {string} provider as the customer has sent it
+ * @param {string} name
+ * @returns {GrantAddress}
+ */
+export function readNamedSuccessor(provider, name) {
+  const message = "expected the new grant's provider, such as did:dcann:fr:bciq…, and then its name, such as bciq…"
+  check(isID(provider) && isName(name), 'false-successor', message)
+  return { provider, name }
+}
+
+/**
  * A gate does not return replaced grants, so the last grant of a chain is compared with the stored one.
  * @param {Grant} successor
  * @param {Grant} stored

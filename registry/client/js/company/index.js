@@ -4,7 +4,7 @@ import { signalOf } from './abort.js'
 import { Access } from './access.js'
 import { guardedLookup } from './addresses.js'
 import { isFeedCursor, readFeed } from './changes.js'
-import { checkAnswers, checkSignature, readCallback } from './checks.js'
+import { checkAnswers, checkSignature, readCallback, readNamedSuccessor } from './checks.js'
 import { check, checkOptions, convertRefusal, DcannError, hasReason } from './errors.js'
 import { Transport } from './http.js'
 import { Identity } from './identity.js'
@@ -118,9 +118,32 @@ export class Company {
    * @param {import('./types.js').AccessOptions} [options]
    */
   async resume(grantText, options = {}) {
-    const { onReplaced, signal } = readAccessOptions(options)
+    return this.#resume(await readStored(grantText), undefined, options)
+  }
+
+  /**
+   * Like `resume`, for a grant whose vault is gone and so cannot name the successor. The customer sends you its provider
+   * and name. They need no trust, because the successor is verified against the stored grant.
+   * @param {string} grantText as for `resume`
+   * @param {string} provider
+   * @param {string} name
+   * @param {import('./types.js').AccessOptions} [options]
+   */
+  async resumeAt(grantText, provider, name, options = {}) {
     const stored = await readStored(grantText)
-    const connection = await this.#vaults.follow(signal, stored)
+    const successor = readNamedSuccessor(String(provider).trim(), String(name).trim())
+    const isStored = successor.provider === stored.content.aud && successor.name === stored.name
+    return this.#resume(stored, isStored ? undefined : successor, options)
+  }
+
+  /**
+   * @param {import('../grants.js').Grant} stored
+   * @param {import('./checks.js').GrantAddress | undefined} successor
+   * @param {import('./types.js').AccessOptions} options
+   */
+  async #resume(stored, successor, options) {
+    const { onReplaced, signal } = readAccessOptions(options)
+    const connection = await this.#vaults.follow(signal, stored, successor)
     if (connection.grant.name !== stored.name) await onReplaced?.(describe(connection.grant))
     return new Access(new Session(this.#vaults, connection, onReplaced))
   }

@@ -6,7 +6,7 @@ import { describe } from './session.js'
 
 /**
  * @import { Signal } from './abort.js'
- * @import { Resolver } from './resolver.js'
+ * @import { Party, Resolver } from './resolver.js'
  */
 
 const expiryGrace = 7 * day // a vault that is down may have a renewal
@@ -20,7 +20,11 @@ const maxSuccessorLife = 397 * day
  * @returns {Promise<import('./types.js').Status>}
  */
 export async function statusOf(signal, resolver, vaults, stored) {
-  const now = await registryTime(signal, resolver, stored.content.grantee.id)
+  const self = await resolver.party(signal, stored.content.grantee.id, false)
+  const now = registryTime(self)
+  const voided = voidedBy(self, stored)
+  if (voided) return { state: 'ended', reason: voided, grant: describe(stored) }
+
   await vaults.checkOwnKey(signal)
 
   // The passport is resolved meanwhile, since either its country or the vault can use up the deadline.
@@ -47,17 +51,26 @@ export async function statusOf(signal, resolver, vaults, stored) {
 
 /**
  * Returns the time of the proof of the company's own record, in seconds. It is never ahead of the registry's clock.
- * @param {Signal} signal
- * @param {Resolver} resolver
- * @param {string} company
+ * @param {Party} self
  */
-async function registryTime(signal, resolver, company) {
-  const { proof } = await resolver.party(signal, company, false)
+function registryTime({ id: company, proof }) {
   check(proof, 'grantee-inactive', `the company ${company} does not exist`)
 
   const time = Date.parse(proof.asOf) / 1000
   check(time > 0, 'resolver-unreachable', `the resolver's proof for ${company} has no valid time`)
   return time
+}
+
+/**
+ * Returns why the company's own record has ended a grant, if it has. A gate gives the same reasons for states that can
+ * pass: a suspension, or an epoch that is lower than the grant's because the registry was restored.
+ * @param {Party} self
+ * @param {import('../grants.js').Grant} stored
+ */
+function voidedBy({ organisation, proof }, stored) {
+  if (!organisation || proof?.stale) return undefined
+  if (organisation.epoch > stored.content.grantee.epoch) return 'epoch-changed'
+  return organisation.status === 'revoked' ? 'grantee-inactive' : undefined
 }
 
 /**

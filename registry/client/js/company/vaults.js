@@ -104,9 +104,10 @@ export class Vaults {
    * Connects to a stored grant, or to the grant that has replaced it.
    * @param {Signal} signal
    * @param {Grant} stored
+   * @param {GrantAddress} [successor] as the holder has named it; the stored grant's vault is then not contacted
    */
-  async follow(signal, stored) {
-    const { connection, error, isReplaced } = await this.tryFollow(signal, stored)
+  async follow(signal, stored, successor) {
+    const { connection, error, isReplaced } = await this.tryFollow(signal, stored, undefined, successor)
     if (connection) return connection
 
     if (!isReplaced && hasReason(error, 'unauthorised') && hasExpired(stored)) {
@@ -122,11 +123,12 @@ export class Vaults {
    * @param {Signal} signal
    * @param {Grant} stored
    * @param {number} [now] as for connect
+   * @param {GrantAddress} [successor] as for follow
    * @returns {Promise<{connection?: Connection, error?: unknown, isReplaced: boolean}>}
    */
-  async tryFollow(signal, stored, now) {
-    let address = { provider: stored.content.aud, name: stored.name }
-    let previous = ''
+  async tryFollow(signal, stored, now, successor) {
+    let address = successor ?? { provider: stored.content.aud, name: stored.name }
+    let previous = successor ? stored.name : ''
     let viaInactive = false
 
     try {
@@ -134,7 +136,7 @@ export class Vaults {
         const { connection, replacement, isInactive } = await this.#reconnect(
           signal,
           address,
-          followed > 0,
+          previous !== '',
           stored,
           now,
         )

@@ -11,9 +11,11 @@ for (const vector of shared.vectors) {
     const { company } = await play(t, vector)
     const reported = []
     const stored = shared.grants[vector.stored]
-    const result = stored
-      ? company.resume(stored, { onReplaced: (grant) => reported.push(grant) })
-      : company.accept(shared.requests[vector.request], vector.callback)
+    const options = { onReplaced: (grant) => reported.push(grant) }
+    let result
+    if (vector.successor) result = company.resumeAt(stored, vector.successor.provider, vector.successor.name, options)
+    else if (stored) result = company.resume(stored, options)
+    else result = company.accept(shared.requests[vector.request], vector.callback)
 
     if (vector.reason) {
       await assert.rejects(result, { name: 'DcannError', reason: vector.reason })

@@ -111,6 +111,12 @@ def read_successor(problem: JSON, followed: int) -> GrantAddress:
     return GrantAddress(problem["provider"], problem["successor"])
 
 
+def read_named_successor(provider: str, name: str) -> GrantAddress:
+    message = "expected the new grant's provider, such as did:dcann:fr:bciq…, and then its name, such as bciq…"
+    check(is_id(provider) and is_name(name), "false-successor", message)
+    return GrantAddress(provider, name)
+
+
 def check_succeeds(successor: JSON, stored: JSON, previous: str) -> None:
     """A gate does not return replaced grants, so the last grant of a chain is compared with the stored one."""
     check(successor.get("replaces") == previous, "false-successor", f"the new grant does not replace {previous}")

@@ -8,7 +8,7 @@ from typing import Any, Literal, Protocol
 
 from ._access import Access
 from ._changes import Changes, is_feed_cursor, read_feed
-from ._checks import check_answers, check_signature, read_callback
+from ._checks import GrantAddress, check_answers, check_signature, read_callback, read_named_successor
 from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._grants import describe, parse_grant
@@ -149,9 +149,26 @@ class Company:
             on_replaced: Called after a renewal or a vault move. Store the new grant in place of the old one, whose vault
                 may close. It must not read through the same Access.
         """
-        check_function("on_replaced", on_replaced)
+        return self._resume(read_stored(grant_text), None, on_replaced, deadline)
+
+    def resume_at(
+        self, grant_text: str, provider: str, name: str, *, on_replaced: OnReplaced | None = None, deadline: float | None = None,
+    ) -> Access:
+        """Like resume, for a grant whose vault is gone and so cannot name the successor.
+
+        The customer sends you its provider and name. They need no trust, because the successor is verified against the
+        stored grant.
+        """
         stored = read_stored(grant_text)
-        connection = self._vaults.follow(Deadline(deadline), stored)
+        successor = read_named_successor(trim(provider), trim(name))
+        is_stored = successor == (stored.claims["aud"], stored.name)
+        return self._resume(stored, None if is_stored else successor, on_replaced, deadline)
+
+    def _resume(
+        self, stored: JWS, successor: GrantAddress | None, on_replaced: OnReplaced | None, deadline: float | None,
+    ) -> Access:
+        check_function("on_replaced", on_replaced)
+        connection = self._vaults.follow(Deadline(deadline), stored, successor)
         if connection.grant.name != stored.name and on_replaced:
             on_replaced(describe(connection.grant))
         return Access(Session(self._vaults, connection, on_replaced))

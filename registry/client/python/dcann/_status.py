@@ -9,6 +9,7 @@ from ._errors import DcannError, check
 from ._grants import DAY, MAX_LIFE_DAYS, Grant, describe
 from ._jws import JWS
 from ._resolver import Resolver
+from ._rules import JSON
 from ._vaults import Connection, Vaults
 
 EXPIRY_GRACE = 7 * DAY  # a vault that is down may have a renewal
@@ -30,7 +31,11 @@ class Status:
 
 
 def status_of(deadline: Deadline, resolver: Resolver, vaults: Vaults, stored: JWS) -> Status:
-    now = registry_time(deadline, resolver, stored.claims["grantee"]["id"])
+    company = resolver.party(deadline, stored.claims["grantee"]["id"], fresh=False)
+    now = registry_time(company)
+    if voided := voided_by(company, stored):
+        return Status("ended", voided, describe(stored))
+
     vaults.check_own_key(deadline)
 
     # The passport comes first and gets half the time, since either its country or the vault can use up the deadline.
@@ -55,15 +60,29 @@ def status_of(deadline: Deadline, resolver: Resolver, vaults: Vaults, stored: JW
     return Status("paused", outcome.reason, grant)
 
 
-def registry_time(deadline: Deadline, resolver: Resolver, company: str) -> float:
+def registry_time(party: JSON) -> float:
     """Return the time of the proof of the company's own record. It is never ahead of the registry's clock."""
-    party = resolver.party(deadline, company, fresh=False)
+    company = party["id"]
     check("proof" in party, "grantee-inactive", f"the company {company} does not exist")
 
     try:
         return datetime.fromisoformat(str(party["proof"].get("asOf")).replace("Z", "+00:00")).timestamp()
     except ValueError:
         raise DcannError("resolver-unreachable", f"the resolver's proof for {company} has no valid time") from None
+
+
+def voided_by(company: JSON, stored: JWS) -> str | None:
+    """Return why the company's own record has ended a grant, if it has.
+
+    A gate gives the same reasons for states that can pass: a suspension, or an epoch that is lower than the grant's because
+    the registry was restored.
+    """
+    organisation = company.get("organisation")
+    if not organisation or company["proof"].get("stale"):
+        return None
+    if organisation.get("epoch", 0) > stored.claims["grantee"]["epoch"]:
+        return "epoch-changed"
+    return "grantee-inactive" if organisation.get("status") == "revoked" else None
 
 
 def passport_has_ended(deadline: Deadline, resolver: Resolver, id: str) -> bool:

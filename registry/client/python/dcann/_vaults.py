@@ -99,9 +99,12 @@ class Vaults:
             if error.reason != "grantee-inactive":
                 raise
 
-    def follow(self, deadline: Deadline, stored: JWS) -> Connection:
-        """Connect to a stored grant, or to the grant that has replaced it."""
-        outcome, is_replaced = self.try_follow(deadline, stored)
+    def follow(self, deadline: Deadline, stored: JWS, successor: GrantAddress | None = None) -> Connection:
+        """Connect to a stored grant, or to the grant that has replaced it.
+
+        With a successor that the holder has named, the stored grant's vault is not contacted.
+        """
+        outcome, is_replaced = self.try_follow(deadline, stored, successor=successor)
         if isinstance(outcome, Connection):
             return outcome
 
@@ -111,10 +114,12 @@ class Vaults:
             raise DcannError("expired", "the grant has expired: send a new request")
         raise outcome
 
-    def try_follow(self, deadline: Deadline, stored: JWS, now: float | None = None) -> tuple[Connection | DcannError, bool]:
+    def try_follow(
+        self, deadline: Deadline, stored: JWS, now: float | None = None, successor: GrantAddress | None = None,
+    ) -> tuple[Connection | DcannError, bool]:
         """Return the connection or the error of follow, and whether a gate has said that the grant was replaced."""
-        address = GrantAddress(stored.claims["aud"], stored.name)
-        replaced: list[str] = []
+        address = successor or GrantAddress(stored.claims["aud"], stored.name)
+        replaced = [stored.name] if successor else []
         via_inactive = False
         try:
             while True:

@@ -24,6 +24,8 @@ class GrantVectors(ServerTest):
         stored = SHARED["grants"].get(vector.get("stored"))
 
         def call():
+            if "successor" in vector:
+                return company.resume_at(stored, **vector["successor"], on_replaced=reported.append)
             if stored:
                 return company.resume(stored, on_replaced=reported.append)
             return company.accept(SHARED["requests"][vector["request"]], vector["callback"])
