@@ -81,6 +81,10 @@ export const isPartyOrTextHeading = (name) =>
     words.test(name),
   )
 
+/** @param {string} name a heading, as plainName gives it */
+export const isTextHeading = (name = '') =>
+  !isUnwanted(name) && (isHeadingOf('text', name) || columnNames.text.test(name))
+
 /** How many rows a guess looks at. */
 export const sampleSize = 200
 

@@ -1,6 +1,6 @@
 // Finds the columns of a bank's table that may say whether a row is booked, and lists the words to ask about.
 import { readCurrency } from './amounts.js'
-import { isPartyOrTextHeading, isUnwanted } from './bank-columns.js'
+import { isPartyOrTextHeading, isTextHeading, isUnwanted } from './bank-columns.js'
 import { cellOf, isBlank, wordId } from './bank-rows.js'
 import { columnNames, directionOf, isUnbooked, paymentType, readStatus, saysFailed } from './bank-words.js'
 import { plainName } from './csv.js'
@@ -50,6 +50,15 @@ const canBeStatus = (word) =>
   word.length <= 40 && !/\d/.test(word) && !readCurrency(word) && !paymentType.test(plainName(word))
 
 /**
+ * Whether one or two words mark some rows, and the others are blank. Some banks mark only the rows that are not booked.
+ * @param {Groups} groups
+ */
+function marksSomeRows(groups) {
+  const wordCount = [...groups.keys()].filter(isFilled).length
+  return wordCount <= 2 && wordCount < groups.size
+}
+
+/**
  * Whether a column has the form of a status in any language: a few short texts that repeat.
  * @param {Row[]} rows
  * @param {number} column
@@ -61,8 +70,7 @@ export function looksLikeStatus(rows, column) {
   if (words.some(readStatus)) return true
   if (groups.size < 2 || !words.every(canBeStatus)) return false
 
-  // Some banks mark only the rows that are not booked.
-  if (words.length <= 2 && words.length < groups.size) return rows.length > groups.size
+  if (marksSomeRows(groups)) return rows.length > groups.size
 
   // At least a quarter of the filled cells must repeat an earlier word.
   const filledCount = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
@@ -135,11 +143,13 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
 
     const name = plainName(title)
     const hasStatusHeading = columnNames.statusPart.test(name)
-    const hasOtherRole =
-      !hasStatusHeading && (isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name))
-    const groups = [...groupByWord(rows, column)].filter(([word]) => isFilled(word))
+    const allGroups = groupByWord(rows, column)
+    const groups = [...allGroups].filter(([word]) => isFilled(word))
+    const hasRoleHeading = isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name)
+    const isMarkingNote = isTextHeading(name) && marksSomeRows(allGroups)
+    const hasOtherRole = (column === textColumn || (hasRoleHeading && !hasStatusHeading)) && !isMarkingNote
     const mayBeStatus = looksLikeStatus(rows, column) || (hasStatusHeading && !groups.some(([word]) => isDate(word)))
-    if (column === textColumn || hasOtherRole || hasStatus || !mayBeStatus) {
+    if (hasOtherRole || hasStatus || !mayBeStatus) {
       // This is probably not the status column, so ask only about words known to mean pending or failed.
       const pending = groups.filter(([word]) => readStatus(word) === 'pending')
       return [...pending.map(([word, wordRows]) => statusQuestion(word, wordRows)), ...failureQuestions(rows, column)]

@@ -3,7 +3,7 @@
 //
 // In a result, `name` lists the columns for the payee, `payer` those for the payer, and `text` those for the
 // description. The first filled column of a list counts, and an empty list leaves the value out.
-import { filledCells, isHeadingOf, isUnwanted, sampleSize } from './bank-columns.js'
+import { filledCells, isHeadingOf, isTextHeading, isUnwanted, sampleSize } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
 import { columnNames, kindWord, readStatus } from './bank-words.js'
@@ -16,9 +16,6 @@ import { withoutNumbers } from './words.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, WordColumns } from './index.js' */
 /** @import { Tally } from './tally.js' */
-
-/** @param {string} name a heading, as plainName gives it */
-const isTextHeading = (name = '') => !isUnwanted(name) && (isHeadingOf('text', name) || columnNames.text.test(name))
 
 /** @param {string} name a heading, as plainName gives it */
 const isPrivate = (name) => isUnwanted(name) || columnNames.holder.test(name) || columnNames.contact.test(name)

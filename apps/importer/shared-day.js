@@ -3,7 +3,7 @@
 // Some banks export only what is new since the last download. A payment from before the download and an equal one from
 // after it get the same id, as if the second export repeated the first. Records have neither a balance nor a row's
 // number, so an import also leaves marks: short hashes of the rows of its first and last day. The holder is asked if an
-// export shares only one such day with earlier ones, and lacks a record or a mark of that day.
+// export shares only one such day with earlier ones, and cannot be shown to repeat that day.
 import { entryDoubt } from './statement.js'
 import { digest, idParts, numberedId } from './tally.js'
 
@@ -14,12 +14,29 @@ import { digest, idParts, numberedId } from './tally.js'
 /** @typedef {{entry: Entry, record: DataRecord}} Payment */
 
 /**
- * The day and 12 bits of the row, which are too few to reveal a balance. The file's encoding does not change them.
+ * The start of a day's marks. It names the file's layout, because the accounts at several banks may share a source.
+ * @param {string} day
+ * @param {Tally} tally
+ */
+const markPrefix = (day, { questions }) => `${day} ${digest(questions.key).slice(-2)} `
+
+/**
+ * A mark has 12 bits of the row, which are too few to reveal a balance. The file's encoding does not change them.
+ * @param {Payment} payment
+ * @param {Tally} tally
+ */
+function markOf({ entry: { cells = [] }, record }, tally) {
+  const text = cells.join('').replace(/[^a-z\d]/gi, '')
+  return markPrefix(record.bookingDate, tally) + digest(text).slice(-2)
+}
+
+/**
+ * Whether a row has a number that its record lacks, such as a balance or a time. Equal payments differ in that.
  * @param {Payment} payment
  */
-function markOf({ entry: { cells = [] }, record }) {
-  const text = cells.join('').replace(/[^a-z\d]/gi, '')
-  return `${record.bookingDate} ${digest(text).slice(-2)}`
+function hasFurtherNumber({ entry: { cells = [], date, valueDate, written, payee, payer, text, account } }) {
+  const kept = [date, valueDate, written, payee, payer, text, account]
+  return cells.some((cell) => /[1-9]/.test(cell) && !kept.includes(cell))
 }
 
 /**
@@ -51,7 +68,8 @@ export async function settleSharedDays(payments, source, tally) {
     if (overlapsFurther || (await repeatsDay(own, earlierIds, source, tally))) continue
 
     // An answer holds only for these earlier records, so a second import of the file cannot add its payments again.
-    const id = `day:${day}-${digest([...earlierIds, ...own.map(markOf)].sort().join()).slice(-3)}`
+    const marks = own.map((payment) => markOf(payment, tally))
+    const id = `day:${day}-${digest([...earlierIds, ...marks].sort().join()).slice(-3)}`
     const answer = tally.addDoubt({ ...entryDoubt('day', equal.entry, ['payment', 'repeat']), id })
     if (answer !== 'payment') continue
 
@@ -61,7 +79,7 @@ export async function settleSharedDays(payments, source, tally) {
 
   for (const day of ends.keys()) {
     for (const payment of paymentsOn(day)) {
-      if (payment.entry.cells) tally.marks.add(markOf(payment))
+      if (payment.entry.cells) tally.marks.add(markOf(payment, tally))
     }
   }
 }
@@ -92,12 +110,22 @@ async function idsOn(day, source, { run, records, spans, files }) {
  */
 async function repeatsDay(own, earlierIds, source, tally) {
   const ids = new Set(own.map(({ record }) => record.id))
-  if ([...earlierIds].some((id) => !ids.has(id))) return false
+  const lacking = [...earlierIds].filter((id) => !ids.has(id))
+  const prefix = markPrefix(own[0].record.bookingDate, tally)
+  const allMarks = [...((await tally.run.stored?.marks(source)) ?? []), ...tally.marks]
+  const earlierMarks = allMarks.filter((mark) => mark.startsWith(prefix))
 
-  const day = own[0].record.bookingDate
-  const marks = new Set(own.map(markOf))
-  const earlierMarks = [...((await tally.run.stored?.marks(source)) ?? []), ...tally.marks]
-  return earlierMarks.every((mark) => !mark.startsWith(day) || marks.has(mark))
+  if (earlierMarks.length === 0) {
+    // Several payments that all recur are a repeat. Of a lone one, only a mark could tell.
+    const isLone = new Set(Array.from(earlierIds, (id) => idParts(id).hash)).size === 1
+    return lacking.length === 0 && !(isLone && own.some(hasFurtherNumber))
+  }
+
+  // Equal rows share a mark, so only their ids count them. Other lacking records may be another account's.
+  if (lacking.some((id) => ids.has(idParts(id).hash))) return false
+
+  const marks = new Set(own.map((payment) => markOf(payment, tally)))
+  return earlierMarks.every((mark) => marks.has(mark))
 }
 
 /**

@@ -50,7 +50,7 @@ const doubtMessages = {
   minus: (text) => `The credit "${text}" has a minus sign. Are such credits money that you received or spent?`,
   sheets: () => 'An earlier sheet has an equal payment. Are such rows of this sheet further payments, or repeats?',
   day: (text) =>
-    `An earlier export has a payment like "${text}", but other rows for that day. ` +
+    `An earlier export has a payment like "${text}" on the one day that both share. ` +
     'Are such rows of this file further payments, or repeats?',
   encoding: (_, { choices, samples = [] }) => {
     const spellings = choices.map((choice, i) => `"${samples[i]}" (${choice})`)

@@ -67,6 +67,7 @@ const salary = '5001,2026-03-02,Salary,900.00,1000.00'
 const morning = '5002,2026-03-03,Kiosk,-3.10,996.90'
 const evening = '5003,2026-03-03,Kiosk,-3.10,993.80'
 const rent = '5004,2026-03-05,Rent,-400.00,593.80'
+const rentAfterMorning = rent.replace('593.80', '596.90')
 const earlier = table(salary, morning)
 const later = table(evening, rent)
 const whole = table(salary, morning, evening, rent)
@@ -111,11 +112,48 @@ test('an export that repeats the shared day, or has no equal payment on it, gets
     [table(evening.replace('Kiosk', 'Bakery'), rent), 2],
     [whole, 2],
   ]) {
-    for (const hasMarks of [true, false]) {
-      const account = await accountWith(earlier)
-      if (!hasMarks) account.marks = []
-      assert.equal((await account.store(second)).fresh, want, second)
-    }
+    const account = await accountWith(earlier)
+    assert.equal((await account.store(second)).fresh, want, second)
+  }
+})
+
+test("another account's payments on the shared day cause no question", async () => {
+  const account = await accountWith(earlier)
+  await account.store('Date,Merchant,Amount\n2026-03-01,Books,-12.00\n2026-03-03,Cinema,-14.00')
+  assert.equal((await account.store(table(morning, rentAfterMorning))).fresh, 1)
+})
+
+test('an export is asked about if it has fewer equal payments than the shared day', async () => {
+  const account = await accountWith('Date,Text,Amount\n2026-03-03,Bus,-2.80\n2026-03-03,Bus,-2.80')
+  assert.equal((await account.storeWith('payment', 'Date,Text,Amount\n2026-03-03,Bus,-2.80')).fresh, 1)
+})
+
+// The records of 0.20.0 have no marks.
+test('without marks, a lone equal payment is asked about if its row has a number or a balance', async () => {
+  for (const [choice, second, want] of [
+    ['payment', later, whole],
+    ['payment', table(evening), table(salary, morning, evening)],
+    ['repeat', table(morning, rentAfterMorning), table(salary, morning, rentAfterMorning)],
+  ]) {
+    const account = await accountWith(earlier)
+    account.marks = []
+    await account.storeWith(choice, second)
+    assert.deepEqual(account.ids, (await accountWith(want)).ids)
+  }
+})
+
+test('without marks, an export that plainly repeats the shared day gets no question', async () => {
+  const lunch = '5009,2026-03-03,Canteen,-6.00,990.90'
+  const bus = 'Date,Text,Amount\n2026-03-03,Bus 12,-2.80'
+  for (const [first, second, want] of [
+    [earlier, earlier, 0],
+    [earlier, whole, 2],
+    [table(salary, morning, lunch), table(morning, lunch), 0],
+    [bus, `${bus}\n2026-03-04,Tea,-2.00`, 1],
+  ]) {
+    const account = await accountWith(first)
+    account.marks = []
+    assert.equal((await account.store(second)).fresh, want, second)
   }
 })
 

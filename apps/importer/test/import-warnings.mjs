@@ -218,14 +218,27 @@ test('a cell that says that a payment has failed is asked about under any headin
   }
 })
 
-test('an ordinary note is kept, and gets no question', async () => {
+test('an unknown word that marks a few rows is asked about, also as a note', async () => {
+  for (const heading of ['Notes', 'Comment', 'Other']) {
+    for (const word of ['Returned', 'NSF', 'Rückläufer']) {
+      const rows = ['2026-10-15,Inn,-18.00,', '2026-10-16,Cab,-9.00,', `2026-10-17,City Gym,-45.00,${word}`]
+      const lines = [`Date,Merchant,Amount,${heading}`, ...rows]
+      assert.equal((await read(lines)).doubts[0]?.text, word, heading)
+      assert.equal((await readWithChoice(lines, 'unbooked')).records.length, 2)
+      assert.equal((await readWithChoice(lines, 'booked')).records.length, 3)
+    }
+  }
+})
+
+test('varied notes are kept, and get no question', async () => {
   const { records } = await read([
     'Date,Merchant,Amount,Notes',
-    '2026-10-16,Inn,-18.00,',
+    '2026-10-15,Inn,-18.00,Lunch',
+    '2026-10-16,Cab,-9.00,',
     '2026-10-17,Florist,-45.00,Birthday',
-    '2026-10-18,Cab,-9.00,',
+    '2026-10-18,Cab,-9.00,Airport',
   ])
-  assert.deepEqual(records.map(wordsOf), ['Inn/', 'Florist/Birthday', 'Cab/'])
+  assert.deepEqual(records.map(wordsOf), ['Inn/Lunch', 'Cab/', 'Florist/Birthday', 'Cab/Airport'])
 })
 
 test('a row with neither a date nor an amount is a title, and a row with one of them is reported', async () => {
