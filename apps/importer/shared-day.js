@@ -21,12 +21,13 @@ import { digest, idParts, numberedId } from './tally.js'
 const markPrefix = (day, { questions }) => `${day} ${digest(questions.key).slice(-2)} `
 
 /**
- * A mark has 12 bits of the row, which are too few to reveal a balance. The file's encoding does not change them.
+ * A mark has 12 bits of the row, which are too few to reveal a balance. Unlike an id, it counts the letters of
+ * every script.
  * @param {Payment} payment
  * @param {Tally} tally
  */
 function markOf({ entry: { cells = [] }, record }, tally) {
-  const text = cells.join('').replace(/[^a-z\d]/gi, '')
+  const text = cells.join('').replace(/[^\p{L}\d]/gu, '')
   return markPrefix(record.bookingDate, tally) + digest(text).slice(-2)
 }
 

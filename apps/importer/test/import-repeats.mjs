@@ -128,6 +128,11 @@ test('an export is asked about if it has fewer equal payments than the shared da
   assert.equal((await account.storeWith('payment', 'Date,Text,Amount\n2026-03-03,Bus,-2.80')).fresh, 1)
 })
 
+test('payments whose words differ only beyond ASCII share an id, and are asked about', async () => {
+  const account = await accountWith('Date,Text,Amount\n2026-03-03,Аптека,-100.00')
+  assert.equal((await account.storeWith('payment', 'Date,Text,Amount\n2026-03-03,Кафе,-100.00')).fresh, 1)
+})
+
 // The records of 0.20.0 have no marks.
 test('without marks, a lone equal payment is asked about if its row has a number or a balance', async () => {
   for (const [choice, second, want] of [

@@ -136,7 +136,7 @@ function assertOnlyRecords(requests) {
     } else if (method === 'PUT' && url.includes('/imports/')) {
       assert.match(
         body,
-        /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}(,"marks":\[("[\d-]{10} [\w-]{2}",?)+\])?\}$/,
+        /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}(,"marks":\[("[\d-]{10}( [\w-]{2}){2}",?)+\])?\}$/,
       )
     } else {
       assert.doesNotMatch(all, /Coffee \d|Bakery/, `${method} ${url}`)
