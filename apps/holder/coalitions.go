@@ -23,6 +23,7 @@ type Coalitions struct {
 	grants      *Grants
 	revocations *Revocations
 	vaults      *Vaults
+	edits       *Edits
 	consent     *Consent
 }
 
@@ -52,7 +53,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	if missing != nil {
 		_, err = co.vaults.Add(ctx, want, invitation)
 	} else {
-		_, err = co.vaults.Edit(ctx, want.ID, func(s *registry.Strand) { s.Class = want.Class })
+		_, err = co.edits.Edit(ctx, want.ID, func(s *registry.Strand) { s.Class = want.Class })
 	}
 	if err != nil {
 		return nil, err

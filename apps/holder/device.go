@@ -77,6 +77,7 @@ type Passport struct {
 	Links       *Links
 	Consent     *Consent
 	Successors  *Successors
+	Edits       *Edits
 	Moves       *Moves
 	Exports     *Exports
 	Rescues     *Rescues
@@ -128,11 +129,12 @@ func newPassport(rec *record) *Passport {
 	p.Links = &Links{dev, rec, orgs, p.Vaults}
 	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults, &deposits{dev, store, p.Grants, p.Revocations}}
 	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
+	p.Edits = &Edits{dev, rec, p.Grants, p.Vaults, p.Successors}
 	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
 	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, p.Trash, nil}
 	p.Rescues = &Rescues{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
 	p.Closing = &Closing{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
-	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Consent}
+	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Edits, p.Consent}
 	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Trash, p.Links, p.Successors}
 	return p
 }

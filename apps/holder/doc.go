@@ -6,7 +6,7 @@
 //
 //	Closing, Rescues                close the passport; leave a vault that has shut down
 //	Moves, Coalitions, Recovery     other multi-step operations
-//	Exports                         write a copy of all strands
+//	Exports, Edits                  write a copy of all strands; change the settings of one
 //	Successors, Consent             sign grants
 //	Links, Trash, Vaults            manage strands and their files
 //	Revocations, Grants, Receipts   end, list and verify grants

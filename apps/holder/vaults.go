@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/holder/advice"
-	"github.com/dcann/dcann/apps/holder/lifecycle"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/walletdir"
@@ -127,78 +125,6 @@ func same(a, b registry.Strand) bool {
 		s.Tags = unique(s.Tags)
 	}
 	return reflect.DeepEqual(a, b)
-}
-
-// Edit changes the classes, tags or visibility of a strand. A grant keeps working if it covers all of the strand's new
-// classes. edit receives the strand from the latest record, so that another device's recent changes are preserved.
-// A change of visibility revokes the strand's open grants.
-func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
-	d, err := vs.record.strand(name)
-	if err != nil {
-		return Strand{}, err
-	}
-	edited := d.Strand
-	edit(&edited)
-	if err := vs.confirmClasses(ctx, d.Strand, edited.Class); err != nil {
-		return Strand{}, err
-	}
-
-	list, err := vs.update(ctx, func() (_ []registry.Strand, err error) {
-		if d, err = vs.record.strand(name); err != nil {
-			return nil, err
-		}
-		edit(&d.Strand)
-		return []registry.Strand{d.Strand}, nil
-	})
-	if err != nil {
-		return Strand{}, err
-	}
-
-	grants, err := vs.grants.at(ctx, d.Strand.Provider)
-	if vs.grants.runsNoGate(d.Strand.Provider, err) {
-		if list[0].Digest != d.Digest {
-			vs.askToAccept(name)
-		}
-		return list[0], nil
-	}
-	for _, g := range grants {
-		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
-			vs.device.say("WARNING: grant %s to %s does not cover the strand after this change, so it gives no access to it",
-				g.Name, g.Company)
-		}
-	}
-	return list[0], err
-}
-
-// confirmClasses asks before a strand gets classes that one of its grants does not cover.
-func (vs *Vaults) confirmClasses(ctx context.Context, strand registry.Strand, class []string) error {
-	if slices.Equal(strand.Class, class) {
-		return nil
-	}
-	grants, err := vs.grants.at(ctx, strand.Provider)
-	if err != nil && !vs.grants.runsNoGate(strand.Provider, err) {
-		return err
-	}
-
-	var lines []string
-	for _, g := range grants {
-		works := g.names(strand) && !lifecycle.Final(g.Status) && g.grant.Covers(strand.Class)
-		if works && !g.grant.Covers(class) {
-			lines = append(lines, fmt.Sprintf("Grant %s to %s does not cover the new classes, so it will give no access to %s.",
-				g.Name, g.Company, strand.ID))
-		}
-	}
-	if lines == nil {
-		return nil
-	}
-	return vs.device.agree(lines, "Do you want that?")
-}
-
-// askToAccept tells the holder how a changed strand gets its endpoint back at a provider without a gate.
-func (vs *Vaults) askToAccept(name string) {
-	d, _ := vs.record.strand(name) // update has just found it
-	vs.device.say("WARNING: %v", advice.AcceptAgain.Of(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
-		vs.device.Owner.Passport, d.Text))
 }
 
 // setStrands adds or replaces the given strands with update. It fails if another device has changed one of them in the

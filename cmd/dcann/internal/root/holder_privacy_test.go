@@ -37,6 +37,24 @@ func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
 	})
 }
 
+func TestChangeOfVisibilityLeavesOtherStrandsOpen(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		p.runLine("strand edit purchases --visibility public")
+		p.runLine("vault add --yes poems --class Interest --visibility public")
+		p.runLine("grant open --yes purchases poems --licence https://licence.example/")
+
+		for _, visibility := range []string{"granted", "public"} {
+			p.runLine("strand edit purchases --visibility %s", visibility)
+			p.expectGrants("live", "replaced")
+			p.resultOf("grant list").expect(program.ExitOK, "poems", "!purchases")
+		}
+		p.runLine("strand edit poems --visibility granted")
+		p.expectGrants("replaced", "revoked")
+	})
+}
+
 func TestStrandWithoutGateCanBeMadePrivate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

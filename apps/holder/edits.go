@@ -1,0 +1,127 @@
+package holder
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/apps/holder/lifecycle"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Edits changes the settings of strands, and looks after the grants that a change affects.
+type Edits struct {
+	device     *Device
+	record     *record
+	grants     *Grants
+	vaults     *Vaults
+	successors *Successors
+}
+
+// Edit changes the classes, tags or visibility of a strand. A grant keeps working if it covers all of the strand's new
+// classes. edit receives the strand from the latest record, so that another device's recent changes are preserved.
+// A change of visibility ends the strand's open grants. The other strands of those grants stay open.
+func (ed *Edits) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
+	d, err := ed.record.strand(name)
+	if err != nil {
+		return Strand{}, err
+	}
+	edited := d.Strand
+	edit(&edited)
+	if err := ed.confirmClasses(ctx, d.Strand, edited.Class); err != nil {
+		return Strand{}, err
+	}
+	if edited.Visibility != d.Strand.Visibility {
+		if err := ed.keepOthersOpen(ctx, d.Strand); err != nil {
+			return Strand{}, err
+		}
+	}
+
+	list, err := ed.vaults.update(ctx, func() (_ []registry.Strand, err error) {
+		if d, err = ed.record.strand(name); err != nil {
+			return nil, err
+		}
+		edit(&d.Strand)
+		return []registry.Strand{d.Strand}, nil
+	})
+	if err != nil {
+		return Strand{}, err
+	}
+
+	grants, err := ed.grants.at(ctx, d.Strand.Provider)
+	if ed.grants.runsNoGate(d.Strand.Provider, err) {
+		if list[0].Digest != d.Digest {
+			ed.askToAccept(name)
+		}
+		return list[0], nil
+	}
+	for _, g := range grants {
+		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
+			ed.device.say("WARNING: grant %s to %s does not cover the strand after this change, so it gives no access to it",
+				g.Name, g.Company)
+		}
+	}
+	return list[0], err
+}
+
+// confirmClasses asks before a strand gets classes that one of its grants does not cover.
+func (ed *Edits) confirmClasses(ctx context.Context, strand registry.Strand, class []string) error {
+	if slices.Equal(strand.Class, class) {
+		return nil
+	}
+	grants, err := ed.grants.at(ctx, strand.Provider)
+	if err != nil && !ed.grants.runsNoGate(strand.Provider, err) {
+		return err
+	}
+
+	var lines []string
+	for _, g := range grants {
+		works := g.names(strand) && !lifecycle.Final(g.Status) && g.grant.Covers(strand.Class)
+		if works && !g.grant.Covers(class) {
+			lines = append(lines, fmt.Sprintf("Grant %s to %s does not cover the new classes, so it will give no access to %s.",
+				g.Name, g.Company, strand.ID))
+		}
+	}
+	if lines == nil {
+		return nil
+	}
+	return ed.device.agree(lines, "Do you want that?")
+}
+
+// keepOthersOpen replaces each open grant of a strand with one for the grant's other public strands, if it has any.
+func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) error {
+	grants, err := ed.grants.at(ctx, strand.Provider)
+	if err != nil && !ed.grants.runsNoGate(strand.Provider, err) {
+		return err
+	}
+
+	for _, g := range grants {
+		if g.Status != vault.Live || g.checkReissuable() != nil || !g.grant.Open() || !g.names(strand) {
+			continue
+		}
+
+		var others []string
+		for _, d := range ed.record.strands() {
+			if d.Strand.ID != strand.ID && d.Strand.Visibility == registry.Public && g.names(d.Strand) {
+				others = append(others, d.Strand.Path)
+			}
+		}
+		if others == nil {
+			continue
+		}
+		if _, err := ed.successors.succeed(ctx, g, g.Provider, unique(others)); err != nil && !LacksOnlyReceipt(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// askToAccept tells the holder how a changed strand gets its endpoint back at a provider without a gate.
+func (ed *Edits) askToAccept(name string) {
+	d, _ := ed.record.strand(name) // update has just found it
+	ed.device.say("WARNING: %v", advice.AcceptAgain.Of(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
+		ed.device.Owner.Passport, d.Text))
+}
