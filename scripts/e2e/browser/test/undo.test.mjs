@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { readFileSync, readdirSync } from 'node:fs'
 import { routes } from '../../../../apps/webwallet/page/routes.js'
-import { checkScreen, newPhone, test } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
 import { msg, msgFirst, msgLike } from '../lib/texts.mjs'
-import { addFolder, chooseFiles, waitForText } from './steps-grants.mjs'
+import { addFolder, chooseFiles, openAsGrantee, revoke, upload, waitForText } from './steps-grants.mjs'
+import { chooseVault, grantOne } from './steps-move.mjs'
 import {
   answerDialog,
   createPassport,
@@ -135,3 +136,36 @@ for (const [name, { route, theft, start, link }] of Object.entries(ways)) {
     await waitForText(thief, msg('safety.removed'))
   })
 }
+
+test('after an undone move to another vault, her folder takes files, and she can revoke the grant that has moved', async () => {
+  const [thief, phone] = [await newPhone(), await newPhone()]
+  const sheet = await createPassport(thief)
+  await addFolder(thief, 'Purchases')
+  await upload(thief, ['receipt.txt', 'shoes'])
+  await grantOne(thief)
+  await chooseVault(thief, 'Vault Two')
+  await press(thief, msg('moveVault.go'))
+  await waitForScreen(thief, msg('moveVault.done', { to: 'Vault Two' }))
+
+  await phone.open('#/recover')
+  await typeSheet(phone, sheet)
+  await waitForScreen(phone, msg('recover.changes'))
+  assert.equal(await phone.page.getByRole('radio', { checked: true }).count(), 0)
+  await phone.page.getByLabel(msgLike('change.strand.moved', { vault: 'Vault Two' })).check()
+  await press(phone, msg('continue'))
+  await press(phone, msg('passkey.create'))
+  await press(phone, msg('deleted.listed.restore'))
+  await phone.page.getByText(msg('deleted.done', { name: 'Purchases' })).waitFor()
+
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForText(phone, 'receipt.txt')
+  await upload(phone, ['new.txt', 'boots'])
+
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  const moved = phone.page.getByRole('listitem').filter({ hasText: msgLike('grant.reissued') })
+  const link = await moved.getByRole('link').getAttribute('href')
+  await moved.getByRole('link').click()
+  await revoke(phone)
+  await phone.page.getByText(msg('grant.revoked', { company: 'Corner Shop' })).waitFor()
+  await assert.rejects(openAsGrantee(link.split('/').at(-1), testbed.vault2), { reason: 'revoked' })
+})
