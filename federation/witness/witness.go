@@ -73,10 +73,15 @@ type logState struct {
 	mu   sync.Mutex
 	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
 
+	written  time.Time // when this process last wrote the checkpoint; guarded by mu
 	unproved time.Time // when the file "unproved" was last written; guarded by mu
 }
 
 const checkpointFile = "checkpoint"
+
+// refreshInterval is how often a checkpoint of unchanged size is stored with a new cosignature. Monitors read the stored one,
+// and would otherwise take an idle log for a stale one. Anybody can replay a checkpoint, so not every request may cause a write.
+const refreshInterval = 10 * time.Minute
 
 // Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
 // witness's key under another name, or if a stored checkpoint is corrupt.
@@ -189,12 +194,13 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 		}
 	}
 
-	line, err := w.config.Cosigner.Cosign(c.Note, w.config.Now())
+	now := w.config.Now()
+	line, err := w.config.Cosigner.Cosign(c.Note, now)
 	if err != nil {
 		return "", err
 	}
 	c.Note += line
-	if err := l.replace(last, &c); err != nil {
+	if err := l.replace(last, &c, now); err != nil {
 		return "", err
 	}
 	return line, nil
@@ -222,13 +228,13 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 }
 
 // replace stores next as the last checkpoint, unless a concurrent request has replaced last in the meantime.
-func (l *logState) replace(last, next *proof.Checkpoint) error {
+func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch stored := l.last.Load(); {
 	case stored.Size != last.Size:
 		return wire.WitnessSize(stored.Size)
-	case stored.Size == next.Size && stored.Note != "": // anybody can replay a checkpoint, so that must not cause a write
+	case stored.Size == next.Size && now.Sub(l.written).Abs() < refreshInterval:
 		return nil
 	}
 
@@ -236,6 +242,7 @@ func (l *logState) replace(last, next *proof.Checkpoint) error {
 		return err
 	}
 	l.last.Store(next)
+	l.written = now
 	return nil
 }
 

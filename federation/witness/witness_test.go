@@ -174,6 +174,67 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	}
 }
 
+// A log may sign with any key type of C2SP tlog-checkpoint. The other logs in the trust file are cosigned as before.
+func TestWitnessCosignsLogsOfEachKeyType(t *testing.T) {
+	t.Parallel()
+	const origin = "other.example/log"
+	edSecret, edPublic, err := note.GenerateKey(nil, origin)
+	mustSucceed(err)
+	mlSecret, mlPublic, err := formats.GenerateMLDSAKey(origin)
+	mustSucceed(err)
+
+	for name, c := range map[string]struct{ secret, public string }{
+		"ML-DSA-44":           {mlSecret, mlPublic},
+		"timestamped Ed25519": {edSecret, rogue.Must(formats.VKeyToCosignatureV1(edPublic))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := rogue.New()
+			config := configFor(t, r)
+			config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + c.public + "\nlog " + r.Key())))
+			w := rogue.Must(Open(config))
+			w.post(t, r.Seal().Request(0).Bytes(), 200)
+
+			text := proof.Checkpoint{Origin: origin, Size: 5, Root: merkle.Hash{1}}.Text()
+			signed := string(rogue.Must(note.Sign(&note.Note{Text: text}, rogue.Must(formats.NewSignerForCosignatureV1(c.secret)))))
+			w.post(t, []byte("old 0\n\n"+strings.Replace(signed, "\n5\n", "\n6\n", 1)), 403)
+			line := w.post(t, []byte("old 0\n\n"+signed), 200).Body.String()
+
+			restarted := rogue.Must(Open(config))
+			if shown := restarted.do("GET", "/"+wire.OriginHash(origin)+"/checkpoint", nil).Body.String(); shown != signed+line {
+				t.Errorf("the witness shows %q, want %q", shown, signed+line)
+			}
+		})
+	}
+}
+
+// Monitors see a recent cosignature of an idle log, but a replayed checkpoint does not cause a write each time.
+func TestIdleLogGetsFreshStoredCosignature(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	config := configFor(t, r)
+	now := time.Now()
+	config.Now = func() time.Time { return now }
+	w, v := rogue.Must(Open(config)), r.Seal()
+	want := w.post(t, v.Request(0).Bytes(), 200).Body.String()
+
+	for _, step := range []struct {
+		wait   time.Duration
+		stored bool
+	}{{time.Minute, false}, {refreshInterval - time.Minute, true}, {time.Minute, false}, {time.Hour, true}, {-time.Hour, true}} {
+		now = now.Add(step.wait)
+		line := w.post(t, v.Request(v.Size).Bytes(), 200).Body.String()
+		if step.stored {
+			want = line
+		}
+
+		for _, reader := range []*Witness{w, rogue.Must(Open(config))} {
+			if shown := reader.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); shown != v.Note+want {
+				t.Fatalf("after %s more: the witness shows %q, want the cosignature %q", step.wait, shown, want)
+			}
+		}
+	}
+}
+
 // Eight forks of a log are submitted at once, and only one may be cosigned. Approve holds them until all have passed the
 // checks, so that they race to be stored.
 func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {

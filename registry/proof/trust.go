@@ -56,8 +56,9 @@ const none = "none"
 // error's kind is Invalid. If a line is wrong, the message names it.
 func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
 
-// ParseLogs is ParseTrust for a witness, which also cosigns logs that are no registries. It takes any origin
-// and any size, and needs no line with a quorum. Verify refuses all bundles under a file without one.
+// ParseLogs is ParseTrust for a witness, which also cosigns logs that are no registries. It takes any origin,
+// any size and all key types of C2SP tlog-checkpoint, and needs no line with a quorum.
+// Verify refuses all bundles under a file without one.
 func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {
@@ -180,7 +181,7 @@ func (p *trustParser) directive(words []string) error {
 }
 
 func (p *trustParser) log(key string, urls []string) error {
-	v, err := note.NewVerifier(key)
+	v, err := p.logVerifier(key)
 	if err != nil {
 		return bad("log %.80q: %v", key, err)
 	}
@@ -202,6 +203,19 @@ func (p *trustParser) log(key string, urls []string) error {
 	o.logs = append(o.logs, v)
 	o.urls = append(o.urls, urls...)
 	return nil
+}
+
+// logVerifier returns the verifier of a log's key (C2SP signed-note). Package note knows Ed25519 and ML-DSA-44. A log that
+// is no registry may also sign with timestamped Ed25519, as a witness does.
+func (p *trustParser) logVerifier(key string) (note.Verifier, error) {
+	const timestampedEd25519 = 0x04
+	_, rest, _ := strings.Cut(key, "+")
+	_, encoded, _ := strings.Cut(rest, "+")
+	public, _ := base64.StdEncoding.DecodeString(encoded)
+	if p.anyLog && len(public) > 0 && public[0] == timestampedEd25519 {
+		return formats.NewVerifierForCosignatureV1(key)
+	}
+	return note.NewVerifier(key)
 }
 
 // countryOf returns the country of a log's origin, <host>/<country> or <host>/<country>/<log epoch>.

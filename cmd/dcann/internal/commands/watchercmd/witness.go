@@ -58,7 +58,7 @@ func NewWitnessCommand(s *program.Session) *cobra.Command {
 		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), which need not be
 registries. A witness cosigns a checkpoint only if it extends the previous one, stored under --data.
 A log therefore cannot show two histories to clients that require this cosignature. To check a log's
-contents, use dcann audit.
+contents, use dcann audit. A log's key may be Ed25519 or ML-DSA-44.
 
 Send the log's operator your URL and the output of dcann witness key. The operator adds the line
 "witness NAME KEY URL" to the trust file for dcann serve --witnesses.
