@@ -1137,8 +1137,8 @@ paths:
 
         **Media types.** The `Accept` header selects the format. If it is missing or `*/*`, a whole document is returned as
         `application/did-resolution`, and a single key or service as `application/did-url-dereferencing`. A key or service is
-        never returned as `application/did-resolution`. If you accept only `application/json`, you get the same body as for
-        `*/*`, with that content type.
+        never returned as `application/did-resolution`. If you accept only `application/json`, a DID returns the same body as
+        for `*/*`, and a DID URL with a fragment returns the key or service itself.
 
         **Redirects to a vault.** `?service=<id>&relativeRef=<path>` returns a 303 redirect to the service's endpoint, with
         the path resolved according to RFC 3986. If the service has several endpoints, the first is used. A path that leads
@@ -2126,8 +2126,11 @@ components:
         application/json:
           examples:
             resolution: {$ref: "#/components/examples/Resolution"}
-            dereferencedKey: {$ref: "#/components/examples/DereferencedKey"}
-          schema: {oneOf: [{$ref: "#/components/schemas/Resolution"}, {$ref: "#/components/schemas/Dereferencing"}]}
+          schema:
+            anyOf:
+              - $ref: "#/components/schemas/Resolution"
+              - $ref: "#/components/schemas/VerificationMethod"
+              - $ref: "#/components/schemas/Service"
     Located:
       description: A redirect to the vault URL that the DID URL refers to. The response has no body.
       headers:

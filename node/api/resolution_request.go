@@ -338,10 +338,13 @@ func (r *resolution) parseAccept(accept []string) *resolutionError {
 		return nil
 	}
 
-	// Many HTTP clients ask for application/json by default. They get what a client without a preference gets. This comes last,
-	// so that a type of the specification wins wherever it stands in the header.
+	// Many HTTP clients ask for application/json by default. They get the key or service that a fragment names, and otherwise
+	// what a client without a preference gets. This comes last, so that a type of the specification wins wherever it stands.
 	if _, ok := preferred(accept, wire.TypeJSON); ok {
 		r.as = offers[0]
+		if r.fragment != "" {
+			r.as = asDID
+		}
 		r.plainJSON = true
 		return nil
 	}

@@ -132,8 +132,12 @@ func TestRepresentations(t *testing.T) {
 			}
 		}
 
-		if a := f.get(path+"%23grant-1", "Accept", wire.TypeJSON).want(t, 200); a.Header.Get("Content-Type") != wire.TypeJSON {
-			t.Errorf("a key as plain JSON has the headers %v, want application/json", a.Header)
+		for _, fragment := range []string{"grant-1", "strand-1"} {
+			a := f.get(path+"%23"+fragment, "Accept", wire.TypeJSON).want(t, 200)
+			bare := f.get(path+"%23"+fragment, "Accept", wire.TypeDID).want(t, 200)
+			if a.Header.Get("Content-Type") != wire.TypeJSON || string(a.body) != string(bare.body) {
+				t.Errorf("%s as plain JSON: got %v and %s, want application/json and %s", fragment, a.Header, a.body, bare.body)
+			}
 		}
 		expectResolutionError(t, f.get(path, "Accept", "text/html"), wire.RepresentationNotSupported)
 		expectResolutionError(t, f.get(encoded+"?accept=text%2Fhtml"), wire.RepresentationNotSupported)
