@@ -128,6 +128,7 @@ kind: Ingress
 metadata:
   name: registry
 spec:
+  # ingressClassName: nginx # required unless your cluster has a default class: see kubectl get ingressclass
   tls:
     - {hosts: [registry.example], secretName: public-certificate}
   rules:

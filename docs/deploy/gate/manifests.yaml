@@ -127,6 +127,7 @@ kind: Ingress
 metadata:
   name: gate
 spec:
+  # ingressClassName: nginx # required unless your cluster has a default class: see kubectl get ingressclass
   tls:
     - {hosts: [vault.example], secretName: public-certificate}
   rules:

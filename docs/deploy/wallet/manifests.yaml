@@ -109,6 +109,7 @@ kind: Ingress
 metadata:
   name: wallet
 spec:
+  # ingressClassName: nginx # required unless your cluster has a default class: see kubectl get ingressclass
   tls:
     - {hosts: [wallet.example], secretName: public-certificate}
   rules:
