@@ -28,6 +28,8 @@ var (
 	errDenied    = oidc.ErrAccessDenied().WithDescription("the person said no")
 	errCancelled = oidc.ErrAccessDenied().WithDescription("the person cancelled the sign-in")
 	errUsed      = oidc.ErrAccessDenied().WithDescription("the answer was used before, or has reached another browser: sign in again")
+
+	errOtherPerson = oidc.ErrLoginRequired().WithDescription("another person has answered than id_token_hint names")
 )
 
 // code is the sealed content of an authorization code.
@@ -114,6 +116,8 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 		return nil, errDenied
 	case err != nil:
 		return nil, err
+	case l.Expected != "" && signIn.Passport != l.Expected:
+		return nil, errOtherPerson
 	}
 
 	if err := p.checkEpoch(ctx, true); err != nil {
@@ -140,6 +144,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 	c := &code{Login: *l, Time: p.now().Unix(), Passport: signIn.Passport, Key: signIn.Key}
 	c.Login.State = ""
 	c.Login.Language = ""
+	c.Login.Expected = ""
 	c.Permission, err = p.config.Store.Admit(ctx, admission)
 	return c, err
 }

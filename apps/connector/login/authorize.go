@@ -15,6 +15,7 @@ import (
 	"github.com/zitadel/schema"
 
 	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver"
@@ -32,6 +33,9 @@ type login struct {
 	Nonce       string   `json:"n,omitzero"` // the application's
 	Language    string   `json:"l,omitzero"`
 	FormPost    bool     `json:"f,omitzero"` // the application wants response_mode=form_post
+	Consent     bool     `json:"k,omitzero"` // the application sent prompt=consent
+
+	Expected registry.ID `json:"e,omitzero"` // the only passport that may answer, from id_token_hint
 }
 
 func (l *login) expires() time.Time { return time.Unix(l.Began, 0).Add(loginLife) }
@@ -63,6 +67,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	l := &login{ID: newID(now), Began: now.Unix(), Application: app.ID, RedirectURI: asked.RedirectURI,
 		Challenge: asked.CodeChallenge, State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
 		FormPost: asked.ResponseMode == oidc.ResponseModeFormPost,
+		Consent:  slices.Contains(asked.Prompt, oidc.PromptConsent),
 		Scopes:   slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
 	returning := p.jar.get(r, cookieWorked) != ""
 	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // delete it now, before the login's cookie uses up the header space
@@ -96,6 +101,10 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 		return oidc.ErrInvalidScope().WithDescription("scope must have openid: add it to the client's scopes")
 	}
 
+	if err := p.readHint(l, asked.IDTokenHint); err != nil {
+		return err
+	}
+
 	p.dropUnknownScopes(l, app)
 	sealed, err := keys.seal(asCookie, l)
 	switch {
@@ -109,6 +118,26 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 		return err
 	}
 	p.jar.addLogin(w, r, l.ID, sealed)
+	return nil
+}
+
+// readHint restricts a login to the subject of its id_token_hint, if it has one (OpenID Connect Core, 3.1.2.2).
+//
+// It checks neither the expiry nor the signature, because an application's session can outlive the key. A forged hint
+// gains nothing: it can only make the login fail.
+func (p *Provider) readHint(l *login, hint string) error {
+	if hint == "" {
+		return nil
+	}
+
+	var claims oidc.TokenClaims
+	_, err := oidc.ParseToken(hint, &claims)
+	if err == nil {
+		l.Expected, err = registry.ParseID(claims.Subject)
+	}
+	if err != nil || claims.Issuer != p.config.Issuer {
+		return oidc.ErrInvalidRequest().WithDescription("id_token_hint is not an ID token of this connector: send one that is, or none")
+	}
 	return nil
 }
 
@@ -157,7 +186,7 @@ func checkBinding(app customers.Application, asked *oidc.AuthRequest) error {
 // checkRequest accepts only the authorization code flow.
 func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	for name, values := range form {
-		if len(values) > 1 {
+		if len(values) > 1 && name != "resource" { // RFC 8707 allows several resources
 			return oidc.ErrInvalidRequest().WithDescription("the request has %.40s twice: send it once", name)
 		}
 	}
@@ -264,5 +293,10 @@ func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet
 	if size := len(url.QueryEscape(wallet)); size <= grant.MaxURL && size+cookieExtra <= headerRoom(w) {
 		p.jar.set(w, cookieWallet, wallet, walletMemory)
 	}
-	return p.redirect(w, l, request.Link(wallet)+hint)
+
+	link := request.Link(wallet)
+	if l.Consent {
+		link += "&prompt=consent"
+	}
+	return p.redirect(w, l, link+hint)
 }

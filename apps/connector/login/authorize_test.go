@@ -1,6 +1,7 @@
 package login_test
 
 import (
+	"net/url"
 	"reflect"
 	"regexp"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // authorize sends a valid request, with the given pairs of name and value as overrides. A bad client or redirect URI gets an
@@ -34,6 +36,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		{parameter: "request", value: "a.b.c", wantError: "request_not_supported"},
 		{parameter: "request_uri", value: "https://app.shop.example/request", wantError: "request_uri_not_supported"},
 		{parameter: "prompt", value: "none", wantError: "login_required"},
+		{parameter: "id_token_hint", value: "a.b.c", wantError: "invalid_request", wantText: "id_token_hint"},
 		{parameter: "state", value: "the state" + strings.Repeat("x", 3000), wantError: "invalid_request", wantText: "too long"},
 		{parameter: "nonce", value: "\xff", wantError: "invalid_request", wantText: "ASCII"},
 		{parameter: "scope", value: "email", wantError: "invalid_scope", wantText: "must have openid"},
@@ -234,4 +237,61 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 		}
 		s.expectResponse(page, 200, "https://plain.example/</small>")
 	}
+}
+
+// Only the subject of id_token_hint can finish a login, even after the token has expired and its key is gone.
+func TestIDTokenHintAdmitsOnlyItsSubject(t *testing.T) {
+	s := newFixture(t)
+	hint := s.redeem(s.signIn()).json()["id_token"].(string)
+	other := s.Passport()
+	answer := func(p gatetest.Passport) reply {
+		b := s.browser()
+		page := b.authorize("prompt", "login", "id_token_hint", hint,
+			"state", "the state"+strings.Repeat("x", 1400), "nonce", strings.Repeat("n", 91)) // the documented 1,500
+		request := rogue.Must(grant.ParseLink(b.chooseWallet(page, walletURL).Header.Get("Location")))
+		return b.send(approvalURL(p, request, nil), nil)
+	}
+
+	s.expectErrorRedirect(answer(other), "login_required", "id_token_hint")
+	if rows := strings.Join(s.rows(""), "\n"); strings.Contains(rows, string(other.ID)) {
+		t.Errorf("the other person was stored:\n%s", rows)
+	}
+
+	rogue.Must(0, s.provider.RotateKeys(t.Context()))
+	if back := s.callbackQuery(answer(s.alice)); !back.Has("code") {
+		t.Errorf("the hint's own subject: the application got %v, want a code", back)
+	}
+
+	foreign := `{"iss":"https://other.example","sub":"` + string(s.alice.ID) + `"}`
+	s.expectErrorRedirect(s.browser().authorize("id_token_hint", "e30."+jws.EncodeBase64([]byte(foreign))+".AA"),
+		"invalid_request", "id_token_hint")
+}
+
+func TestPromptConsentReachesWallet(t *testing.T) {
+	s := newFixture(t)
+	b := s.browser()
+	link := b.chooseWallet(b.authorize("prompt", "login consent"), walletURL).Header.Get("Location")
+	if !strings.HasSuffix(link, "&prompt=consent") {
+		t.Fatalf("got the link %q, want prompt=consent", link)
+	}
+
+	b.code(approvalURL(s.alice, rogue.Must(grant.ParseLink(link)), nil))
+	if link := b.authorize("prompt", "consent").Header.Get("Location"); !strings.HasSuffix(link, "&prompt=consent&returning=1") {
+		t.Errorf("a returning customer: got the link %q, want prompt=consent before returning=1", link)
+	}
+	if link := b.chooseWallet(b.authorize(), walletURL).Header.Get("Location"); strings.Contains(link, "&prompt") {
+		t.Errorf("without a prompt: got the link %q", link)
+	}
+}
+
+func TestOnlyResourceMayBeRepeated(t *testing.T) {
+	s := newFixture(t)
+	repeat := func(name string) reply {
+		query := url.Values{"client_id": {"shop"}, "redirect_uri": {callback}, "response_type": {"code"}, "scope": {"openid"},
+			"state": {"the state"}, "code_challenge_method": {"S256"}, "code_challenge": {strings.Repeat("c", 43)},
+			name: {"https://a.example/", "https://b.example/"}}
+		return s.browser().send(issuer+"/authorize?"+query.Encode(), nil)
+	}
+	s.expectResponse(repeat("resource"), 200, `name="login"`)
+	s.expectErrorRedirect(repeat("nonce"), "invalid_request", "nonce twice")
 }

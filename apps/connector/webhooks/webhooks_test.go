@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -295,4 +296,25 @@ func TestNewRejectsBadURLOrSecret(t *testing.T) {
 			t.Errorf("URL %q, secret %q: got %v, want an error with %q and no secret", c.url, c.secret, err, c.wantErr)
 		}
 	}
+}
+
+// Standard Webhooks says to stop after 410, but an event may tell the application to delete data.
+func TestGoneIsRetried(t *testing.T) {
+	var restored atomic.Bool
+	status := func(registry.ID) int {
+		if restored.Load() {
+			return http.StatusOK
+		}
+		return http.StatusGone
+	}
+	withSender(t, status, func(s *fixture) {
+		s.raise(0)
+		if delivered := s.deliveredAfter(time.Minute); len(delivered) != 0 {
+			s.Fatalf("got %d deliveries with status 410, want none", len(delivered))
+		}
+		restored.Store(true)
+		if delivered := s.deliveredAfter(10 * time.Minute); len(delivered) != 1 {
+			s.Errorf("got %d deliveries after the endpoint has come back, want 1", len(delivered))
+		}
+	})
 }

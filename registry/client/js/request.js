@@ -79,6 +79,8 @@ export class GrantRequest {
     this.signIn = signIns.length > 0
     /** It asks for nothing else. The permission is empty then. */
     this.signInAlone = grantDetails.length === 0
+    /** The link has prompt=consent, so a sign-in must not silently reuse a grant. */
+    this.promptConsent = false
   }
 
   /**
@@ -92,16 +94,17 @@ export class GrantRequest {
     }
 
     let text = link.replace(invisible, '').replace(outerPunctuation, '')
-    if (text.includes('#')) {
-      const fragment = text.slice(text.indexOf('#') + 1)
-      text = new URLSearchParams(fragment).get('request') ?? ''
-    }
+    const fragment = new URLSearchParams(text.slice(text.indexOf('#') + 1))
+    if (text.includes('#')) text = fragment.get('request') ?? ''
 
     const looksLikeJWS = text.startsWith('e') && !text.includes('/')
     if (!looksLikeJWS) throw new Refusal('no-request', 'the link has no request after #request=')
     const signature = text.split('.')[2] ?? ''
     if (signature.length < signatureLength) throw new Refusal('cut-off', 'the link is cut off: copy all of it again')
-    return new GrantRequest(text)
+
+    const request = new GrantRequest(text)
+    request.promptConsent = fragment.get('prompt') === 'consent'
+    return request
   }
 
   /**

@@ -137,7 +137,7 @@ function isReusable(session, request, grant) {
  */
 export async function findExistingConsent(session, request) {
   if (request.signInAlone) return {}
-  if (!request.signIn) return undefined
+  if (!request.signIn || request.promptConsent) return undefined
 
   const { grants } = await allGrants(session)
   const candidates = grants.filter((grant) => isReusable(session, request, grant))

@@ -71,6 +71,14 @@ const company = {
   },
 }
 
+await test('a link passes on prompt=consent', () => {
+  const link = `https://wallet.example/#request=${exampleJWS('request')}`
+  const prompts = ['', '&returning=1', '&prompt=consent', '&prompt=consent&returning=1'].map(
+    (hints) => GrantRequest.fromLink(link + hints).promptConsent,
+  )
+  assert.deepEqual(prompts, [false, false, true, true])
+})
+
 await test('approving the example request gives the example grant', async () => {
   // The link is wrapped and quoted, as in an email.
   const wrapped = exampleJWS('request').replace(/.{70}/g, '$&\r\n ')
