@@ -1,6 +1,7 @@
 // provider.mjs
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { SignJWT } from 'jose'
 
 const [command, keyFile, ...args] = process.argv.slice(2)
@@ -71,14 +72,83 @@ async function register(url, publicKeyFile) {
   if (contact) console.error(`to apply for accreditation, send your identifier to ${contact}`)
 }
 
+// The proof of the provider's record, in pages, from its own registry.
+/** @param {string} provider */
+async function fetchBundle(provider) {
+  const pages = []
+  let query = 'sealed=true'
+  while (query) {
+    const answer = await call(`/v1/records/${provider}/bundle?${query}`)
+    const page = await answer.json()
+    pages.push(page)
+    const { from = 0, entries = [], more } = page.record
+    query = more ? `from=${from + entries.length + entries.filter((entry) => entry.standing).length}` : ''
+  }
+  return pages
+}
+
+/**
+ * Sends a statement to the passport's registry, and returns the status. Another country's registry needs the provider's proof.
+ * @param {string} provider
+ * @param {string} statement
+ */
+async function sendStatement(provider, statement) {
+  const send = (node, type, body) =>
+    fetch(`${node.replace(/\/$/, '')}/v1/acceptances`, {
+      method: 'POST',
+      headers: { 'content-type': type },
+      body,
+      redirect: 'manual',
+    })
+
+  let node = registry
+  let answer = await send(node, 'application/jwt', statement)
+  for (let hops = 0; answer.status === 421 && hops < 5; hops++) {
+    const { endpoints = [], detail } = await answer.json()
+    node = endpoints.find((url) => url.startsWith('https://') || registry.startsWith('http://'))
+    if (!node) throw new Error(`421: ${detail}`)
+    answer = await send(node, 'application/jwt', statement)
+  }
+
+  if (answer.status === 404 && node !== registry) {
+    answer = await send(node, 'application/json', JSON.stringify({ statement, bundle: await fetchBundle(provider) }))
+  }
+  if (!answer.ok) throw new Error(`${answer.status}: ${await answer.text()}`)
+  return answer.status
+}
+
+/**
+ * Status 200 means that the same was signed before in this second. A newer statement may have replaced it, so sign again.
+ * @param {string} kid
+ * @param {string} passport
+ * @param {string} disclosure
+ * @param {boolean} accepted
+ */
+async function declare(kid, passport, disclosure, accepted) {
+  const [provider] = kid.split('#')
+  const digest = createHash('sha256').update(disclosure).digest('base64url')
+  for (;;) {
+    const claims = { iss: provider, sub: passport, strand: digest, accepted, iat: now() }
+    const status = await sendStatement(provider, await sign('dcann-acceptance+jwt', kid, claims))
+    if (status !== 200) return
+    await sleep(1000)
+  }
+}
+
 async function accept(kid, passport, disclosure, path) {
   const [provider] = kid.split('#')
   const [, strand] = JSON.parse(Buffer.from(disclosure, 'base64url'))
   if (strand.provider !== provider || strand.path !== path) throw new Error('the strand names another folder')
+  await declare(kid, passport, disclosure, true)
+}
 
-  const digest = createHash('sha256').update(disclosure).digest('base64url')
-  const claims = { iss: provider, sub: passport, strand: digest, accepted: true, iat: now() }
-  await post('/v1/acceptances', 'application/jwt', await sign('dcann-acceptance+jwt', kid, claims))
+/**
+ * @param {string} kid
+ * @param {string} passport
+ * @param {string} disclosure
+ */
+function withdraw(kid, passport, disclosure) {
+  return declare(kid, passport, disclosure, false)
 }
 
 // Signs the record as edit leaves it. The time is the registry's, which refuses a retirement in its future.
@@ -121,5 +191,5 @@ async function rename(id, name, domain, time) {
   console.log(await signOperation({ act: 'update', id, prev: head, seq: seq + 1, iat, record: renamed }))
 }
 
-const commands = { register, accept, move, rename, 'add-key': addKey, 'retire-key': retireKey }
+const commands = { register, accept, withdraw, move, rename, 'add-key': addKey, 'retire-key': retireKey }
 await commands[command](...args)

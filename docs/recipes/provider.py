@@ -92,15 +92,65 @@ def register(url, public_key_file):
         print("to apply for accreditation, send your identifier to", about["contact"], file=sys.stderr)
 
 
+def fetch_bundle(provider: str) -> list[object]:
+    """The proof of the provider's record, in pages, from its own registry."""
+    pages: list[object] = []
+    query = "sealed=true"
+    while True:
+        page = call("GET", f"/v1/records/{provider}/bundle?{query}").json()
+        pages.append(page)
+        record = page["record"]
+        if not record.get("more"):
+            return pages
+        count = sum(2 if entry.get("standing") else 1 for entry in record["entries"])
+        query = f"from={record.get('from', 0) + count}"
+
+
+def send_statement(provider: str, statement: str) -> int:
+    """Sends a statement to the passport's registry, and returns the status. Another country's needs the provider's proof."""
+
+    def send(node: str, media_type: str, body: str) -> requests.Response:
+        url = node.rstrip("/") + "/v1/acceptances"
+        return requests.post(url, headers={"Content-Type": media_type}, data=body, timeout=60, allow_redirects=False)
+
+    node = registry
+    answer = send(node, "application/jwt", statement)
+    for _ in range(5):
+        endpoints = answer.json().get("endpoints", []) if answer.status_code == 421 else []
+        allowed = [url for url in endpoints if url.startswith("https://") or registry.startswith("http://")]
+        if not allowed:
+            break
+        node = allowed[0]
+        answer = send(node, "application/jwt", statement)
+
+    if answer.status_code == 404 and node != registry:
+        answer = send(node, "application/json", json.dumps({"statement": statement, "bundle": fetch_bundle(provider)}))
+    if answer.status_code not in (200, 201):
+        sys.exit(f"{answer.status_code}: {answer.text}")
+    return answer.status_code
+
+
+def declare(kid: str, passport: str, disclosure: str, accepted: bool) -> None:
+    """Status 200 means that the same was signed before in this second. A newer statement may have replaced it, so sign again."""
+    provider = kid.split("#")[0]
+    digest = base64url_encode(hashlib.sha256(disclosure.encode()).digest()).decode()
+    while True:
+        claims = {"iss": provider, "sub": passport, "strand": digest, "accepted": accepted, "iat": int(time.time())}
+        if send_statement(provider, sign("dcann-acceptance+jwt", kid, claims)) != 200:
+            return
+        time.sleep(1)
+
+
 def accept(kid, passport, disclosure, path):
     provider = kid.split("#")[0]
     _, strand = json.loads(base64url_decode(disclosure))
     if strand["provider"] != provider or strand["path"] != path:
         sys.exit("the strand names another folder")
+    declare(kid, passport, disclosure, True)
 
-    digest = base64url_encode(hashlib.sha256(disclosure.encode()).digest()).decode()
-    claims = {"iss": provider, "sub": passport, "strand": digest, "accepted": True, "iat": int(time.time())}
-    post("/v1/acceptances", "application/jwt", sign("dcann-acceptance+jwt", kid, claims))
+
+def withdraw(kid: str, passport: str, disclosure: str) -> None:
+    declare(kid, passport, disclosure, False)
 
 
 def update(provider, edit):
@@ -145,6 +195,7 @@ def rename(provider: str, name: str, domain: str, agreed_time: str) -> None:
 commands: dict[str, Callable[..., None]] = {
     "register": register,
     "accept": accept,
+    "withdraw": withdraw,
     "move": move,
     "rename": rename,
     "add-key": add_key,

@@ -279,7 +279,7 @@ export class Registry {
     limits: any
     [member: string]: unknown
   }>
-  submit(signed: Signed, options?: RequestOptions): Promise<Submitted>
+  submit(signed: Signed, options?: RequestOptions & { bundle?: string[] }): Promise<Submitted>
   submitAll(
     operations: Operation[],
     options?: RequestOptions,

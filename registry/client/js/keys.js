@@ -54,20 +54,21 @@ export async function fromCryptoKeys({ privateKey, publicKey }) {
   return new Key(alg, multikeyOf(await crypto.subtle.exportKey('jwk', publicKey)), privateKey)
 }
 
-/** A private key from a JWK, or from PKCS#8 in PEM as the registry's programs write it. */
+/** A private key from a JWK, or from PEM: PKCS#8 as the registry's programs write it, or SEC1 as openssl ecparam does. */
 export async function importKey(source) {
   let jwk = source
   if (typeof source === 'string') {
-    const body = source.match(/-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----/)
+    const body = source.match(/-----BEGIN (EC |)PRIVATE KEY-----([^-]+)-----END /)
     if (!body)
-      throw new Error('private key: expected a PEM block PRIVATE KEY, which is PKCS#8 without a password')
-    const der = Uint8Array.from(atob(body[1].replace(/\s/g, '')), (c) => c.charCodeAt(0))
+      throw new Error('private key: expected a PEM block PRIVATE KEY or EC PRIVATE KEY, without a password')
+    const bytes = Uint8Array.from(atob(body[2].replace(/\s/g, '')), (c) => c.charCodeAt(0))
+    const der = body[1] ? sec1ToPKCS8(bytes) : bytes
     const edwards = [6, 3, 0x2b, 0x65, 0x70].every((byte, i) => der[7 + i] === byte) // the algorithm's identifier
     const { generate } = algorithms[edwards ? 'Ed25519' : 'ES256']
-    jwk = await crypto.subtle.exportKey(
-      'jwk',
-      await crypto.subtle.importKey('pkcs8', der, generate, true, ['sign']),
-    )
+    const imported = await crypto.subtle.importKey('pkcs8', der, generate, true, ['sign']).catch((cause) => {
+      throw new Error('private key: expected Ed25519 or P-256 (prime256v1)', { cause })
+    })
+    jwk = await crypto.subtle.exportKey('jwk', imported)
   }
   const alg = jwk.kty === 'OKP' ? 'Ed25519' : 'ES256'
   const { kty, crv, x, y, d } = jwk
@@ -79,6 +80,16 @@ export async function importKey(source) {
     ['sign'],
   )
   return new Key(alg, multikeyOf(jwk), privateKey)
+}
+
+/**
+ * WebCrypto reads a SEC1 key only inside PKCS#8 (RFC 5915), after a version and the identifiers of EC and P-256.
+ * @param {Uint8Array} sec1
+ */
+function sec1ToPKCS8(sec1) {
+  const header = fromBase64('AgEAMBMGByqGSM49AgEGCCqGSM49AwEH')
+  const element = (tag, body) => concat(body.length < 128 ? [tag] : [tag, 0x81], [body.length], body)
+  return element(0x30, concat(header, element(0x04, sec1)))
 }
 
 function multikeyOf({ kty, x, y }) {

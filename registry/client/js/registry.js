@@ -1,6 +1,7 @@
 // The HTTP interface of a registry (openapi.yaml).
 import { verifyHistory } from './history.js'
 import { signText } from './jws.js'
+import { unsent } from './sign.js'
 import { readDisclosure, subjectOf } from './strands.js'
 
 const problems = 'https://dcann.org/problems/'
@@ -102,11 +103,34 @@ export class Registry {
     return response.json()
   }
 
-  /** Sends an operation, an acceptance or a status. To send it again is safe, and gets the first answer. */
-  async submit({ path, type, text }, { signal } = {}) {
+  /**
+   * Sends an operation, an acceptance or a status. To send it again is safe, and gets the first answer. The option
+   * bundle is the proof of a provider from another country.
+   */
+  async submit(signed, { signal, bundle } = {}) {
+    const { id, path } = signed
     if (!path)
       throw new Error('a policy is put in force by the operator of the registry: dcann policy submit')
-    return (await this.#write(path, type, text, { signal, member: 'op' })).json()
+    const type = bundle ? 'application/json' : signed.type
+    const text = bundle ? `{"statement":"${signed.text}","bundle":[${bundle.join()}]}` : signed.text
+
+    const signAgain = unsent.get(signed)
+    unsent.delete(signed)
+    let repeated = false
+    try {
+      const response = await this.#write(path, type, text, { signal, member: 'op' })
+      const result = await response.json()
+      repeated = response.status === 200
+      if (!signAgain || !repeated) return result
+
+      // Another process has signed the same in the same second, and a newer statement may have replaced it.
+      const { position } = await this.record(id, { consistency: 'linearizable', signal })
+      return position === result.position ? result : await this.submit(await signAgain(), { signal, bundle })
+    } catch (error) {
+      const refused = error.kind && error.kind !== 'unavailable'
+      if (signAgain && (refused || repeated)) unsent.set(signed, signAgain)
+      throw error
+    }
   }
 
   /**

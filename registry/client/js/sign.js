@@ -46,17 +46,41 @@ async function statement(key, typ, path, payload, kid) {
   return { id: payload.sub, name, path, type: 'application/jwt', text: jws }
 }
 
+// Two acceptances with the same claims and second are one statement, which a registry applies only once.
+let recent = { second: 0, strands: new Map() } // the values of accepted that each strand has had in this second
+
+const nextSecond = () => new Promise((resolve) => setTimeout(resolve, 1000 - (Date.now() % 1000)))
+
+/**
+ * Returns the current time. It first waits if the strand would return to a value that it has had in this second.
+ * @param {string} strand
+ * @param {boolean} accepted
+ */
+async function unusedSecond(strand, accepted) {
+  if (recent.second !== now()) recent = { second: now(), strands: new Map() }
+  const values = recent.strands.get(strand) ?? []
+  if (values.includes(accepted) && values.at(-1) !== accepted) {
+    await nextSecond()
+    return unusedSecond(strand, accepted)
+  }
+  recent.strands.set(strand, [...values, accepted])
+  return recent.second
+}
+
+/** For each acceptance that no registry can have got from this process yet, a function that signs it again later. */
+export const unsent = new WeakMap()
+
 /**
  * A provider accepts a strand, or withdraws. keyId names key in the provider's record; strand is the digest.
  */
-export const acceptance = (key, keyId, { provider, passport, strand, accepted = true, iat }) =>
-  statement(
-    key,
-    'dcann-acceptance+jwt',
-    '/v1/acceptances',
-    { iss: provider, sub: passport, strand, accepted, iat },
-    `${provider}#${keyId}`,
-  )
+export async function acceptance(key, keyId, { provider, passport, strand, accepted = true, iat }) {
+  const payload = { iss: provider, sub: passport, strand, accepted, iat: iat ?? (await unusedSecond(strand, accepted)) }
+  const signed = await statement(key, 'dcann-acceptance+jwt', '/v1/acceptances', payload, `${provider}#${keyId}`)
+  if (iat === undefined) {
+    unsent.set(signed, () => nextSecond().then(() => acceptance(key, keyId, { provider, passport, strand, accepted })))
+  }
+  return signed
+}
 
 /** A registry's word on an organisation, by an accreditation key. organisation is its record as it is now. */
 export const status = (key, organisation, { status, epoch = 1, reason, iat }) =>

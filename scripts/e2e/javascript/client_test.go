@@ -25,6 +25,7 @@ func TestJavaScript(t *testing.T) {
 
 	// Each value has the script's arguments. Paths are relative to the script's directory.
 	tests := map[string][]string{
+		client + "acceptance.mjs":            nil,
 		client + "batch.mjs":                 nil,
 		client + "company.mjs":               nil,
 		client + "company-calls.mjs":         nil,
@@ -39,6 +40,7 @@ func TestJavaScript(t *testing.T) {
 		client + "signed-records.mjs":        nil,
 		client + "signin.mjs":                {"../../../grant/testdata/signin.json"},
 		client + "time.mjs":                  nil,
+		wallet + "company-login.mjs":         nil,
 		wallet + "csv.mjs":                   nil,
 		wallet + "decision.mjs":              nil,
 		wallet + "handover.mjs":              nil,

@@ -5,7 +5,7 @@
 // through moves, outages and a gate's restore, and read through tinyproxy, msw and nock. They run the other programs of docs/recipes on good and bad tokens,
 // and each library in the table of docs/reference/jwt.md on grants of both wallets. They also compile
 // TypeScript programs against the packed tarball of the JavaScript client, and against a client that is generated from
-// openapi.yaml. Two further tests do a provider's job with stock JWT libraries, and use generated clients at all three servers.
+// openapi.yaml. Further tests do a provider's job with stock JWT libraries, and use generated clients at all three servers.
 //
 // TestPreviousRecipes runs the previous release's recipes against today's servers.
 //
