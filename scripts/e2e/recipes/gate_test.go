@@ -5,6 +5,7 @@ package recipes
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/proc"
@@ -24,7 +25,10 @@ func (s *fixture) startGate(t *testing.T, flags ...string) *proc.Process {
 	t.Helper()
 	ready := filepath.Join(t.TempDir(), "ready")
 	const command = `exec dcann gate --provider "$own" --data own --revocations own.journal --no-notices --refresh 1s \
-		--min-free 32MiB --admin off --ready-file "$@"`
+		--min-free 32MiB --ready-file "$@"`
+	if !slices.Contains(flags, "--admin") {
+		flags = append([]string{"--admin", "off"}, flags...)
+	}
 	gate := proc.Start(t, s.shellCommand(command, append([]string{ready}, flags...)...))
 	check(t, gate.Await(t.Context(), func() error {
 		_, err := os.Stat(ready)
