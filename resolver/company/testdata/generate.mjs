@@ -485,7 +485,10 @@ status('sold company', 'ended', 'epoch-changed', { ...says('epoch-changed'), sel
 status('sold company at a gate that issues a token', 'ended', 'epoch-changed', { ...works, self: buyer })
 status('sold company at a failing vault', 'ended', 'epoch-changed', { ...says('unavailable'), self: buyer })
 status('stale proof of a sale', 'paused', 'epoch-changed', { ...says('epoch-changed'), self: stale(buyer) })
-status('restored to a lower epoch', 'paused', 'epoch-changed', { ...says('epoch-changed'), self: company({ epoch: 1 }) })
+status('restored to a lower epoch', 'paused', 'epoch-changed', {
+  ...says('epoch-changed'),
+  self: company({ epoch: 1 }),
+})
 const withKey = (changes) => {
   const self = company()
   Object.assign(self.record.keys[0], changes)

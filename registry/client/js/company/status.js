@@ -69,7 +69,7 @@ function registryTime({ id: company, proof }) {
  */
 function voidedBy({ organisation, proof }, stored) {
   if (!organisation || proof?.stale) return undefined
-  if (organisation.epoch > stored.content.grantee.epoch) return 'epoch-changed'
+  if (organisation.epoch > (stored.content.grantee.epoch ?? Infinity)) return 'epoch-changed'
   return organisation.status === 'revoked' ? 'grantee-inactive' : undefined
 }
 
