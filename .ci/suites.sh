@@ -180,7 +180,7 @@ short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,runni
 # Most pages start a demo of ten processes.
 whole_manual() { suite manual -parallel 4; }
 
-short_recipes() { scenes recipes TestRecipes TestPythonLibrary; }
+short_recipes() { scenes recipes TestRecipes TestPythonLibrary TestUpstreamRecipe; }
 whole_recipes() { suite recipes; }
 
 short_interop() { scenes interop TestInterop; }

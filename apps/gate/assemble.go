@@ -63,7 +63,7 @@ func (g *Gate) assembleFiles() {
 		TakesOver: slices.Contains(g.consent.parts, PartStore)}
 	g.trash = &trash.Bin{Store: s, Now: now, Provider: g.provider, ByInvitation: c.Invitations}
 	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
-	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now}
+	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now, Trial: files.NewUpstreamTrial(c.Log)}
 	g.health.upstream = g.upstream
 	g.orphans = &files.Orphans{Store: s, Blobs: c.Blobs, Upstream: g.upstream, Provider: c.Provider}
 
@@ -89,7 +89,7 @@ func (g *Gate) assembleCustomers() {
 	g.reacceptor = &places.Reacceptor{Store: s, Parties: g.parties, Provider: g.provider, Acceptor: acceptor,
 		Ownership: g.ownership}
 	g.moves = &places.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
-		Upstream: c.Upstream != nil}
+		Upstream: c.Upstream != nil, Folders: g.upstream}
 	g.places = &places.Set{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
@@ -105,7 +105,8 @@ func (g *Gate) assembleCustomers() {
 		Retention: &grants.Retention{Store: s, Now: g.provider.EarliestNow, Keep: c.KeepGrants}, Now: now}
 
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
-		orphans: g.orphans, eraser: eraser, maintenance: g.maintenance, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
+		orphans: g.orphans, upstream: g.upstream, eraser: eraser, maintenance: g.maintenance, now: now,
+		readOnly: rows.ReadOnly(c.ReadOnly)}
 }
 
 func (g *Gate) assembleRouter() {

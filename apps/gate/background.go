@@ -21,6 +21,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	if g.config.Upstream != nil {
 		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
 		g.stopped.Go(func() { g.upstream.RecordFirstFolders(ctx) })
+		g.stopped.Go(func() { g.upstream.ServeTrial(ctx) })
 	}
 
 	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.

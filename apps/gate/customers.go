@@ -33,6 +33,7 @@ type Customers struct {
 	parties     *parties.Resolver
 	trash       *trash.Bin
 	orphans     *files.Orphans
+	upstream    files.UpstreamFolders
 	eraser      *erase.Eraser
 	maintenance *maintenance.Sweeper
 	now         func() time.Time

@@ -5,9 +5,14 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/registry"
 )
+
+// ErrFilesMayRemain says that an upstream may still have the files of an erased customer or a removed place, because it lists no
+// folders or has failed the gate's test. The error that wraps it names the folders.
+var ErrFilesMayRemain error = files.ErrMayRemain
 
 // Erased is the result of BeginErase.
 type Erased struct {
@@ -23,6 +28,7 @@ type Erased struct {
 // Erase ends a customer's grants, and permanently removes their places, files, trash, grants, receipts, profile and usage.
 // It also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. A restore with
 // the journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase.
+// With ErrFilesMayRemain, the gate has done its part, and each call returns that error until ConfirmDeleted.
 //
 // The grants of a customer who has moved away are stopped, and not revoked. That takes a fresh proof of the passport. Without
 // one, Erase deletes the files and fails, and the gate finishes the erase once it has a proof.
@@ -39,17 +45,28 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	if err == nil && done.Undecided != nil {
 		err = fmt.Errorf("the customer's files are deleted, but their grants have not ended: %w", done.Undecided)
 	}
-	return done.Known, err
+	return done.Known, errors.Join(cs.upstream.Remains(ctx, passport), err)
 }
 
 // BeginErase is like Erase, but its cost does not grow with the vault. Unless SearchesAtOnce, it leaves the search for the
 // customer's orphans, invitations and other remains to the background, where one pass serves all waiting erasures.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Erased, error) {
 	small, _ := cs.SearchesAtOnce(ctx) // a bucket that is down must not keep her grants alive
+
+	var done Erased
+	var err error
 	if small {
-		return cs.eraseAndSearch(ctx, passport)
+		done, err = cs.eraseAndSearch(ctx, passport)
+	} else {
+		done, err = cs.eraseAndQueue(ctx, passport)
 	}
-	return cs.eraseAndQueue(ctx, passport)
+	return done, errors.Join(cs.upstream.Remains(ctx, passport), err)
+}
+
+// ConfirmDeleted records that the provider has deleted the folders that an erase has named with ErrFilesMayRemain, and returns
+// them.
+func (cs *Customers) ConfirmDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
+	return cs.upstream.ForgetRemains(ctx, passport)
 }
 
 // SearchesAtOnce reports whether the vault is so small that a search of it takes no noticeable time.

@@ -1,6 +1,7 @@
 package gate_test
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -58,7 +59,13 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	other := must(s.holder().Place(t.Context(), "other", ""))
 	s.noError(s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
 	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
-	s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
+	deletePlace := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
+	err := deletePlace()
+	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // each attempt waits
+		s.Refresh()
+		err = deletePlace()
+	}
+	s.noError(err)
 	s.equal("upstream items after the deletion", len(must(behind.List(t.Context(), other.Path))), 0)
 
 	for _, step := range []func(*scene){

@@ -1,71 +1,43 @@
 package upstream
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file implements "dcann gate check", which tests an upstream, the storage server behind a gate, for quirks that the
-// gate must work around. Each check method returns a description of the quirk (a habit), or "" if the server does not have
-// it. The checks run in order in one temporary folder, and later ones use the files of earlier ones.
+// This file implements "dcann gate check". After the tests of the contract, it tests an upstream, the storage server behind
+// a gate, for quirks that the gate must work around.
 
-// Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
-type Finding struct {
-	Test  string
-	Habit string // a quirk of the upstream, and what it means for the gate's customers
-	Err   error  // the gate cannot work with this upstream
-}
-
-// Check tests the upstream in a scratch folder below its root, and then removes that folder. It stops at the first Finding
-// with an error.
-func (v *Vault) Check(ctx context.Context) (findings []Finding) {
+// Check tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
+// Finding with an error.
+func (v *Vault) Check(ctx context.Context) []Finding {
 	if err := v.Ping(ctx); err != nil {
+		err = folder{Vault: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)
+		return []Finding{{Test: "root", Err: err}}
+	}
+	t, err := v.beginTrial(ctx, "")
+	if err != nil {
 		return []Finding{{Test: "root", Err: err}}
 	}
 
-	const create = true
-	f, err := v.open(ctx, scratchName()+"/", create)
-	findings = append(findings, Finding{Test: "root", Err: err})
-	if err != nil {
-		v.cleanUp(ctx, f.dir)
-		return findings
+	quirks := []test{
+		{"credential", t.checkCredential},
+		{"binary files", t.checkContent},
+		{"media types", t.checkMediaType},
+		{"large files", t.checkLarge},
+		{"length", t.checkLength},
+		{"overwriting", t.checkMove},
+		{"preconditions", t.checkPreconditions},
+		{"ETags", t.checkETags},
+		{"folders as files", t.checkDelete},
+		{"names", t.checkNames},
 	}
-
-	tests := []struct {
-		name string
-		run  func(context.Context) (habit string, _ error)
-	}{
-		{"write and read", f.checkContent},
-		{"listing", f.checkListing},
-		{"large files", f.checkLarge},
-		{"length", f.checkLength},
-		{"overwriting", f.checkMove},
-		{"preconditions", f.checkPreconditions},
-		{"ETags", f.checkETags},
-		{"deleting", f.checkDelete},
-		{"names", f.checkNames},
-	}
-	for _, t := range tests {
-		habit, err := t.run(ctx)
-		findings = append(findings, Finding{Test: t.name, Habit: habit, Err: err})
-		if err != nil {
-			v.cleanUp(ctx, f.dir)
-			return findings
-		}
-	}
-
-	last := Finding{Test: "removing a folder"}
-	if err := v.remove(ctx, f.dir); err != nil {
-		last.Err = fmt.Errorf("the test folder %s could not be deleted: %w", f.dir, err)
-	}
-	return append(findings, last)
+	return append([]Finding{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPaging), quirks...))...)
 }
 
 func habitIf(has bool, habit string) string {
@@ -77,39 +49,39 @@ func habitIf(has bool, habit string) string {
 
 func (f folder) store(ctx context.Context, name, content string) (File, error) {
 	file, _, err := f.Put(ctx, f.dir, name, Upload{Body: strings.NewReader(content), Size: int64(len(content))})
-	return file, err
+	return file, f.failure(http.MethodPut, name, "201 or 204, and then the file's length on HEAD", err)
+}
+
+func (f folder) checkCredential(ctx context.Context) (string, error) {
+	stranger, err := New(f.base.String(), Options{Transport: f.options.Transport, Timeout: f.options.Timeout})
+	if err != nil {
+		return "", err
+	}
+	status, err := stranger.status(ctx, request{method: http.MethodGet, path: f.dir + keptFile})
+	return habitIf(succeeded(status), "it serves files without a credential, so make sure that only the gate can reach it"), err
 }
 
 // checkContent writes a binary file that is too large for the memory buffer, and reads it back. Its name ends in .gz,
 // because some servers label such files as encoded.
-func (f folder) checkContent(ctx context.Context) (string, error) {
-	content := bytes.Repeat([]byte("\x00\xff\r\n"), inMemory)
-	if _, err := f.store(ctx, "file.gz", string(content)); err != nil {
+func (t *trial) checkContent(ctx context.Context) (string, error) {
+	content := strings.Repeat("\x00\xff\r\n", inMemory)
+	if _, err := t.store(ctx, "file.gz", content); err != nil {
 		return "", err
 	}
 
-	resp, err := f.send(ctx, request{method: http.MethodGet, path: f.dir + "file.gz"})
-	if err != nil {
-		return "", err
-	}
-	defer discard(resp)
-
-	back, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(content))+1))
-	if err != nil || !bytes.Equal(back, content) {
-		return "", errors.Join(errors.New("the test file was read back with different content"), err)
-	}
-	return habitIf(resp.Header.Get("Content-Encoding") != "", "it labels .gz files as encoded; the gate drops the label"), nil
+	header, err := t.expectContent(ctx, "file.gz", content)
+	return habitIf(header.Get("Content-Encoding") != "", "it labels .gz files as encoded; the gate drops the label"), err
 }
 
-func (f folder) checkListing(ctx context.Context) (string, error) {
-	items, err := f.ListAll(ctx, f.dir)
-	switch {
-	case errors.Is(err, errors.ErrUnsupported):
-		return "it lists no folders, so holders can neither list nor move their files", nil
-	case err == nil && (len(items) != 1 || items[0].Name != "file.gz"):
-		return "", errors.New("the listing of the test folder does not show exactly its one file")
+func (t *trial) checkMediaType(ctx context.Context) (string, error) {
+	const mediaType = "text/csv"
+	if _, _, err := t.Put(ctx, t.dir, "typed", Upload{Body: strings.NewReader("x"), Size: 1, Type: mediaType}); err != nil {
+		return "", t.failure(http.MethodPut, "typed", "201 or 204 for a file of the type "+mediaType, err)
 	}
-	return "", err
+
+	header, err := t.expectContent(ctx, "typed", "x")
+	lost := err == nil && !strings.HasPrefix(header.Get("Content-Type"), mediaType)
+	return habitIf(lost, "it does not keep the Content-Type of a PUT, so readers get the type that it chooses"), err
 }
 
 // checkLarge writes more than the 1 MB that nginx accepts by default.
@@ -131,6 +103,7 @@ func (f folder) checkLength(ctx context.Context) (string, error) {
 	}
 
 	file, err := f.stat(ctx, f.dir+"chunked")
+	err = f.failure(http.MethodHead, "chunked", "200", err)
 	return habitIf(err == nil && file.Size != inMemory, "it loses a body without a length; the gate always sends one"), err
 }
 
@@ -143,6 +116,7 @@ func (f folder) checkPreconditions(ctx context.Context) (string, error) {
 	r := putRequest(f.dir+"file.gz", "", strings.NewReader("x"), 1)
 	r.header.Set("If-None-Match", "*")
 	status, err := f.status(ctx, r)
+	err = f.failure(http.MethodPut, "file.gz", "412 or 204 with If-None-Match", err)
 	return habitIf(succeeded(status), "it ignores If-None-Match on a write; the gate checks preconditions itself"), err
 }
 
@@ -168,12 +142,12 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if err := f.Delete(ctx, f.dir, "tagged", nil); err != nil {
-		return "", err
+		return "", f.failure(http.MethodDelete, "tagged", "204, and then 404 on HEAD", err)
 	}
 
 	// Delete "folder" without its slash, as if it were a file, and see whether the file inside survives.
 	if _, err := f.status(ctx, request{method: http.MethodDelete, path: f.dir + "folder"}); err != nil {
-		return "", err
+		return "", f.failure(http.MethodDelete, "folder", "404", err)
 	}
 	kind, err := f.kindOf(ctx, f.dir+"folder/file")
 	return habitIf(kind == kindAbsent, "it deletes a folder that is named like a file; the gate refuses that"), err
@@ -186,7 +160,7 @@ func (f folder) checkNames(ctx context.Context) (string, error) {
 		if _, ok := errors.AsType[*grant.Error](err); ok {
 			refused = append(refused, fmt.Sprintf("%+q", name))
 		} else if err != nil {
-			return "", fmt.Errorf("the test of the file name %+q failed: %w", name, err)
+			return "", err
 		}
 	}
 	return habitIf(len(refused) > 0, "it hides, changes or merges names such as "+strings.Join(refused, ", ")+

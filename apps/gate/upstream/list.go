@@ -29,6 +29,9 @@ type Item struct {
 // errListing says that the upstream has sent a listing that cannot be parsed.
 var errListing = errors.New("cannot read the upstream server's folder listing")
 
+// errListingType says that a folder has a media type that is neither a listing's nor a web page's.
+var errListingType = errors.New("the Content-Type of a listing must be application/ld+json")
+
 // entry is an item as the upstream lists it: its Name is a URL, which may be relative.
 type entry struct {
 	Item
@@ -87,7 +90,8 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	if resp.StatusCode == http.StatusOK && strings.HasPrefix(resp.Header.Get("Content-Type"), "application/ld+json") {
+	mediaType := resp.Header.Get("Content-Type")
+	if resp.StatusCode == http.StatusOK && strings.HasPrefix(mediaType, "application/ld+json") {
 		return v.readListing(resp, dir, parseContainer)
 	}
 	discard(resp)
@@ -104,6 +108,8 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 		}
 	case !succeeded(resp.StatusCode):
 		return nil, unexpected("a request for a listing", resp.StatusCode)
+	case !strings.HasPrefix(mediaType, "text/html"):
+		return nil, fmt.Errorf("%w, and is %.80q (%w)", errListingType, mediaType, errors.ErrUnsupported)
 	}
 	return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
 }
@@ -129,8 +135,8 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 	var items []Item
 	for _, e := range entries {
 		u, err := folder.Parse(strings.TrimSpace(e.Name))
-		if err != nil {
-			return nil, fmt.Errorf("%w: %.80q is not a URL", errListing, e.Name)
+		if err != nil || u.Opaque != "" { // "a:b" has the scheme "a"
+			return nil, fmt.Errorf("%w: %.80q is not a percent-encoded URL", errListing, e.Name)
 		}
 
 		name, inside := strings.CutPrefix(strings.TrimSuffix(u.Path, "/")+"/", folder.Path)

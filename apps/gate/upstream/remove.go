@@ -2,6 +2,8 @@ package upstream
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -38,7 +40,16 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 		return err
 	}
 
-	return v.remove(ctx, dir+name)
+	if err := v.remove(ctx, dir+name); err != nil {
+		return err
+	}
+	if kind, err := f.kindOf(ctx, dir+name); err != nil || kind != kindFile {
+		return err
+	}
+	if kept, err := v.Has(ctx, dir, name); err != nil || !kept { // the server may have answered for a similar name
+		return err
+	}
+	return errors.New("the upstream has accepted a DELETE, but still has the file: run dcann gate check")
 }
 
 // cleanUp removes a temporary file or folder of the gate, even after ctx is cancelled. It ignores failures.
@@ -48,13 +59,25 @@ func (v *Vault) cleanUp(ctx context.Context, path string) {
 	_ = v.remove(ctx, path)
 }
 
-// RemoveAll removes a folder with its contents. A folder that does not exist is not an error.
+// RemoveAll removes a folder with its contents. A folder that does not exist is not an error, but one that still lists
+// children afterwards is. The result is only as good as the upstream's listings: see Verify.
 func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
 		return err
 	}
-	return v.remove(ctx, dir)
+	if err := v.remove(ctx, dir); err != nil {
+		return err
+	}
+
+	left, err := v.list(ctx, dir)
+	if err == nil && len(left) > 0 {
+		return fmt.Errorf("the upstream has accepted the DELETE of a folder, but still lists %d of its children", len(left))
+	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	return err
 }
 
 // remove deletes a file or a folder. A 404 counts as success, but only if the server's root exists: a proxy in front of a

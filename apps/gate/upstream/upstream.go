@@ -3,7 +3,7 @@
 //
 // The gate decides who may do what. This package makes sure that the upstream learns nothing about the client except the
 // request itself, and the client nothing about the upstream except the file. Put and Delete verify what the upstream does,
-// and Check reports its quirks.
+// Verify tests its listings and deletions, and Check also reports its quirks.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
 package upstream
@@ -70,6 +70,7 @@ type Vault struct {
 	options    Options
 	credential *pemfile.Watched[string]
 	writes     *writeState
+	onPut      func(path string) // set only in a trial's copy
 }
 
 // New returns a client for the upstream whose root is the URL base. It sends no request.
@@ -196,6 +197,9 @@ type request struct {
 func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.header == nil {
 		r.header = http.Header{}
+	}
+	if v.onPut != nil && r.method == http.MethodPut {
+		v.onPut(r.path)
 	}
 	r.header["Accept-Encoding"] = []string{"identity"} // otherwise the transport would request gzip, and decompress it
 	r.header["User-Agent"] = []string{"dcann-gate"}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -288,12 +289,25 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, path string) error {
 		return err
 	}
 
+	doubt := p.trialResult(ctx, path)
+	if doubt != nil && !isVerdict(doubt) {
+		return doubt
+	}
+
 	// Forget the folder first, so that verify does not take its absence for a lost disk.
 	err = p.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err
 	}
-	return wrapUpstreamError(p.Vault.RemoveAll(ctx, at.Route()))
+
+	err = p.Vault.RemoveAll(ctx, at.Route())
+	if doubt != nil { // the attempt may have worked, but the gate cannot tell
+		return p.recordRemains(ctx, path, at.Path, doubt)
+	}
+	if err != nil {
+		return wrapUpstreamError(fmt.Errorf("delete the folder of the place %s: %w", path, err))
+	}
+	return nil
 }
 
 func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {

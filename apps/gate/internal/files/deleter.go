@@ -74,11 +74,17 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 }
 
 // DeleteFolder deletes the folder of the place at path from the upstream. Blobs have no folders: each gets a job of its own.
+// A folder that may remain is no error here, since a retry would not help: UpstreamFolders.Remains reports it.
 func (d *Deleter) DeleteFolder(ctx context.Context, path string) error {
 	if !d.AtUpstream() {
 		return nil
 	}
-	return d.ifAllowed(ctx, func() error { return d.backend.ClearPlace(ctx, path) })
+
+	err := d.ifAllowed(ctx, func() error { return d.backend.ClearPlace(ctx, path) })
+	if errors.Is(err, ErrMayRemain) {
+		return nil
+	}
+	return err
 }
 
 // CheckEmpty reports whether a place has no files. At an upstream that takes a listing, which deletes old scratch files.

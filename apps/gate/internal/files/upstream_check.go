@@ -25,6 +25,7 @@ type UpstreamFolders struct {
 	Vault *upstream.Vault
 	Store rows.Store
 	Now   func() time.Time
+	Trial *UpstreamTrial
 }
 
 // maxFolders limits the folders that one check requests. The check usually ends at the first, which exists.
@@ -154,6 +155,9 @@ func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
 	err := u.verify(ctx)
 	if errors.Is(err, rollback.ErrWrongStore) {
 		return []string{lostFolders + ". If the folders are lost, start the gate once with --accept-loss TIME/files"}, nil
+	}
+	if err == nil && u.Trial.failed.Load() {
+		return []string{errFailedTrial.Error() + ", so moves are refused and erasures may leave files: run dcann gate check"}, nil
 	}
 	return nil, err
 }

@@ -122,7 +122,7 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 			return nil
 		}
 
-		if overlaps(t, rows.PrefixPlace, folder) || overlaps(t, rows.PrefixFolderPath, folder) {
+		if t.FolderInUse(folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
 
@@ -148,16 +148,6 @@ func checkFolder(folder string) error {
 		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)
 	}
 	return nil
-}
-
-// overlaps reports whether there is a row under prefix for this folder, for one of its parents, or for a folder inside it.
-func overlaps(t *rows.Txn, prefix, folder string) bool {
-	for above := range rows.PathsIn(folder + "/") {
-		if t.Get(prefix+above, new(rows.Raw)) {
-			return true
-		}
-	}
-	return len(rows.Scan[rows.Raw](t, prefix+folder+"/", "", 1)) > 0
 }
 
 // RemoveAt removes any holder's place, given its path or its folder at the upstream.

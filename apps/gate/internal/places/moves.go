@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/parties"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
@@ -27,6 +28,7 @@ type Moves struct {
 	MaxFileBytes int64
 	Now          func() time.Time
 	Upstream     bool // the gate has an upstream, and so does not count files and bytes
+	Folders      files.UpstreamFolders
 }
 
 // checkEnd validates the source or the destination of a move. member is the field's name, for the error.
@@ -118,6 +120,10 @@ func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 // Step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
 // no write is acknowledged after the place is frozen.
 func (ms *Moves) Step(ctx context.Context, holder *parties.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
+	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
+		return vault.Place{}, err
+	}
+
 	var p rows.Place
 	err := ms.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		var ok bool
@@ -140,6 +146,30 @@ func (ms *Moves) Step(ctx context.Context, holder *parties.Resolved, id string, 
 		return nil
 	})
 	return holderView(&p, holder.Party), err
+}
+
+// allow refuses a step that starts a move or freezes its source, unless the upstream has passed the gate's test. The steps that
+// unfreeze a place or end a move are always allowed.
+func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
+	var none vault.End
+	if !ms.Upstream || r.From == none && r.To == none {
+		return nil
+	}
+
+	var place rows.Place
+	err := ms.Store.View(ctx, func(t *rows.Txn) error {
+		for _, p := range t.PlacesOf(holder) {
+			if p.ID == id && p.Deleted == "" {
+				place = p
+			}
+		}
+		return nil
+	})
+	unfreezes := r.To != none && !r.Freeze && place.Frozen
+	if err != nil || unfreezes {
+		return err
+	}
+	return ms.Folders.AllowMove(ctx, place.Path)
 }
 
 // Writable checks that a target's place exists and is not frozen.

@@ -2,6 +2,7 @@ package places
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -54,6 +55,9 @@ func CheckID(id string) error {
 func (ps *Set) Create(ctx context.Context, holder *parties.Resolved, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
 	if err := ps.Provider.RequireActive(ctx); err != nil {
+		return vault.Place{}, false, err
+	}
+	if err := ps.Moves.allow(ctx, holder.ID, id, r); err != nil {
 		return vault.Place{}, false, err
 	}
 
@@ -211,8 +215,16 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) 
 	if p.Holder != holder || p.ID != id {
 		return nil
 	}
+	if err := ps.Moves.Folders.AllowDeletion(ctx, path); err != nil {
+		return err
+	}
+
 	const byHolder = ""
-	return ps.remove(ctx, p, byHolder)
+	err = ps.remove(ctx, p, byHolder)
+	if errors.Is(err, files.ErrMayRemain) { // only the provider can delete them, and the log tells it to
+		return nil
+	}
+	return err
 }
 
 // remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder

@@ -82,6 +82,7 @@ const (
 	PrefixFolderPath     = "zf/" // + such a folder: the path
 	PrefixInvitationID   = "zi/" // + id of an invitation: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + id of a journal: journal.Position
+	PrefixRemains        = "zl/" // + alias of a passport + "/" + a deleted place's folder that the upstream may still have
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: passes.Row
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow

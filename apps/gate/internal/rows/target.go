@@ -65,6 +65,21 @@ func (t *Txn) Folder(path string) string {
 	return path
 }
 
+// FolderInUse reports whether a place has this folder, one of its parents, or a folder inside it.
+func (t *Txn) FolderInUse(folder string) bool {
+	for _, prefix := range []string{PrefixPlace, PrefixFolderPath} {
+		for above := range PathsIn(folder + "/") {
+			if t.Get(prefix+above, new(Raw)) {
+				return true
+			}
+		}
+		if len(Scan[Raw](t, prefix+folder+"/", "", 1)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // ErrNoFile is the answer for a file that is missing, or that a grant does not cover.
 var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 

@@ -23,11 +23,11 @@ func newCheckCommand(a *program.Session) *cobra.Command {
 		Use:   "check",
 		Short: "test a gate's access to its database, bucket and upstream",
 		Long: `Tests each configured storage server by writing, reading back and deleting test data. On an
-upstream, it creates a scratch folder under the root to probe the server's behaviour. It touches no
-customer data, and is safe while the gate is running.
+upstream, it tests the upstream's contract with about 1,000 small files in a scratch folder under
+the root. It touches no customer data, and is safe while the gate is running.
 
-Each test passes, fails, or has a note that explains a server's behaviour and its consequences. The
-exit code is 1 if a test fails.`,
+Each test passes, fails, or has a note that explains a server's behaviour and its consequences. An
+upstream's failure names the request and the expected response. The exit code is 1 if a test fails.`,
 		Example: `  dcann gate check --config gate.yaml
   dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
 		Args:        cli.Exactly(),

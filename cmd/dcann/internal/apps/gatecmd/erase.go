@@ -2,7 +2,9 @@ package gatecmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +23,9 @@ type erased struct {
 	Searching bool   `json:"searching,omitzero"`
 	Held      string `json:"held,omitzero"`
 	Undecided string `json:"undecided,omitzero"`
+
+	Remains   string   `json:"remains,omitzero"`   // the text of gate.ErrFilesMayRemain
+	Confirmed []string `json:"confirmed,omitzero"` // the folders that the operator has deleted at the upstream
 }
 
 func newEraseCommand(a *program.Session) *cobra.Command {
@@ -38,11 +43,15 @@ passport's registry is down, the gate deletes the files now, and the rest once t
 Finding orphaned files (see dcann gate file orphans) and a few other leftovers requires a scan of
 the whole vault. Unless the vault is tiny, the scan runs in the background, and the command says so.
 
+If the upstream lists no folders, or has failed the gate's test, the command erases the rest, names
+the folders that may remain there, and exits with 1. Delete them, and rerun it with --files-deleted.
+
 With several gates, run the command on each, because each gate caches passports. It is safe to
 rerun.`,
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
+	deleted := c.Flags().Bool("files-deleted", false, "confirm that you have deleted the upstream's folders that an earlier run named")
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var found []gate.Customer
 		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
@@ -60,7 +69,7 @@ rerun.`,
 				return err
 			}
 		}
-		return runErase(ctx, o, call{Passport: id, Quick: !*wait})
+		return runErase(ctx, o, call{Passport: id, Quick: !*wait, FilesDeleted: *deleted})
 	})
 }
 
@@ -68,6 +77,17 @@ func runErase(ctx context.Context, o *operator, in call) error {
 	var done erased
 	if err := o.longCall(ctx, pathErase, in, &done); err != nil {
 		return fmt.Errorf("the erase has not finished, so run it again: %w", err)
+	}
+
+	if done.Remains != "" && done.Undecided != "" {
+		o.Say("WARNING: the gate takes your confirmation only once it can prove the passport: %s", done.Undecided)
+	}
+	if done.Remains != "" {
+		return registry.Errorf(registry.Conflict, "the erase is not complete: %s. "+
+			"Delete everything under these paths at the upstream, and run the command again with --files-deleted", done.Remains)
+	}
+	if len(done.Confirmed) > 0 {
+		o.Say("you have confirmed the deletion of %s at the upstream", strings.Join(done.Confirmed, ", "))
 	}
 
 	if done.Held != "" {
@@ -99,7 +119,25 @@ func runErase(ctx context.Context, o *operator, in call) error {
 }
 
 // erase answers pathErase.
-func erase(ctx context.Context, cs *gate.Customers, c call) (erased, error) {
+func erase(ctx context.Context, cs *gate.Customers, c call) (_ erased, err error) {
+	var confirmed []string
+	if c.FilesDeleted {
+		if confirmed, err = cs.ConfirmDeleted(ctx, c.Passport); err != nil {
+			return erased{}, err
+		}
+	}
+
+	result, err := eraseCustomer(ctx, cs, c)
+	result.Confirmed = confirmed
+	result.Known = result.Known || len(confirmed) > 0
+	if errors.Is(err, gate.ErrFilesMayRemain) {
+		result.Remains = strings.ReplaceAll(err.Error(), "\n", "; ")
+		return result, nil
+	}
+	return result, err
+}
+
+func eraseCustomer(ctx context.Context, cs *gate.Customers, c call) (erased, error) {
 	if !c.Quick {
 		known, err := cs.Erase(ctx, c.Passport)
 		return erased{Passport: c.Passport, Known: known}, err

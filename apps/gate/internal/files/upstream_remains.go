@@ -1,0 +1,110 @@
+package files
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file keeps track of remains: the folders of deleted places at an upstream whose deletions the gate cannot rely on.
+// Their rows outlast an erasure, which is not complete until they are gone.
+
+// ErrMayRemain says that a place is deleted at the gate, but that the upstream may still have its files.
+var ErrMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
+
+func remainsPrefix(passport registry.ID) string {
+	return rows.PrefixRemains + rows.PassportAlias(passport) + "/"
+}
+
+func mayRemain(folders []string, why error) error {
+	return fmt.Errorf("%w under %s/, because %v", ErrMayRemain, strings.Join(folders, "/, "), why)
+}
+
+// recordRemains notes the folder of the place at path, and returns ErrMayRemain.
+func (u UpstreamFolders) recordRemains(ctx context.Context, path, folder string, why error) error {
+	var p rows.Place
+	if _, err := u.Store.Read(ctx, rows.PrefixPlace+path, &p); err != nil {
+		return err
+	}
+	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		t.Put(remainsPrefix(p.Holder)+folder, true)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	u.Trial.log.Warn("the files of a deleted place may remain at the upstream: delete them there",
+		"place", path, "customer", rows.PassportAlias(p.Holder), "error", why)
+	return mayRemain([]string{folder}, why)
+}
+
+// Remains returns ErrMayRemain with an erased customer's folders that may still have files, or nil. It forgets the folders that
+// have a new owner, and those that are empty if the upstream passes its test now.
+func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) error {
+	if u.Vault == nil {
+		return nil
+	}
+
+	var folders, settled []string
+	err := u.Store.View(ctx, func(t *rows.Txn) error {
+		for _, e := range rows.Scan[rows.Raw](t, remainsPrefix(passport), "", 1<<30) {
+			if !t.Account(passport).Erasing && t.FolderInUse(e.Key) {
+				settled = append(settled, remainsPrefix(passport)+e.Key)
+			} else {
+				folders = append(folders, e.Key)
+			}
+		}
+		return nil
+	})
+	if err != nil || len(folders)+len(settled) == 0 {
+		return err
+	}
+
+	var left []string
+	why := u.trialResult(ctx, "")
+	for _, folder := range folders {
+		if why == nil && u.isGone(ctx, folder) {
+			settled = append(settled, remainsPrefix(passport)+folder)
+		} else {
+			left = append(left, folder)
+		}
+	}
+	if err := u.Store.DeleteAll(ctx, settled); err != nil || len(left) == 0 {
+		return err
+	}
+
+	if why == nil {
+		why = errEarlierTrial
+	}
+	return mayRemain(left, why)
+}
+
+var errEarlierTrial = fmt.Errorf("%w before", errFailedTrial)
+
+func (u UpstreamFolders) isGone(ctx context.Context, folder string) bool {
+	items, err := u.Vault.ListAll(ctx, folder)
+	return err == nil && len(items) == 0 && u.verify(ctx) == nil
+}
+
+// ForgetRemains takes the provider's word that an erased customer's remains are deleted, and returns their folders. It does
+// nothing before the erasure, which tells the provider what to delete.
+func (u UpstreamFolders) ForgetRemains(ctx context.Context, passport registry.ID) (folders []string, _ error) {
+	err := u.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		folders = nil
+		if t.Account(passport).Customer {
+			return nil
+		}
+		for _, e := range rows.Scan[rows.Raw](t, remainsPrefix(passport), "", 1<<30) {
+			folders = append(folders, e.Key+"/")
+			t.Delete(remainsPrefix(passport) + e.Key)
+		}
+		return nil
+	})
+	return folders, err
+}

@@ -1,0 +1,190 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const (
+	// The result of a test is kept in memory only, since a restart often comes with another upstream. A failure expires
+	// soon, so that a repair needs no restart.
+	keepPassedTrial = 7 * 24 * time.Hour
+	keepFailedTrial = time.Minute
+
+	// holderPatience is how long a holder's request waits for a running test. It is below a wallet's default timeout.
+	holderPatience = 20 * time.Second
+)
+
+var errFailedTrial = errors.New("the upstream has failed the gate's test")
+
+// UpstreamTrial tests the upstream before the gate relies on its listings and deletions, and remembers the result. A move
+// copies what is listed and then deletes the folder, so an incomplete listing would lose files.
+type UpstreamTrial struct {
+	log      *slog.Logger
+	requests chan trialRequest
+	stopped  chan struct{}
+	failed   atomic.Bool // the last test has failed
+}
+
+type trialRequest struct {
+	folder string     // the one that is to be moved or deleted, or empty
+	result chan error // has room for the result
+}
+
+// NewUpstreamTrial returns a trial that answers while UpstreamFolders.ServeTrial runs.
+func NewUpstreamTrial(log *slog.Logger) *UpstreamTrial {
+	return &UpstreamTrial{log: log, requests: make(chan trialRequest), stopped: make(chan struct{})}
+}
+
+// ServeTrial runs the test when its result is needed, until ctx is cancelled. A test outlasts the request that has started it.
+func (u UpstreamFolders) ServeTrial(ctx context.Context) {
+	defer close(u.Trial.stopped)
+
+	memory := trialMemory{paging: upstream.QuickPaging}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case r := <-u.Trial.requests:
+			r.result <- u.answerTrial(ctx, &memory, r.folder)
+		}
+	}
+}
+
+// trialMemory is the last test.
+type trialMemory struct {
+	result error
+	tested time.Time
+	keep   time.Duration
+	paging int // never shrinks, so that a quick test cannot clear the failure of a full one
+}
+
+// answerTrial returns the last result if it holds for this folder, and otherwise runs the test. The first move of a small
+// folder waits only for a quick test, since a full one can outlast a wallet's request.
+func (u UpstreamFolders) answerTrial(ctx context.Context, m *trialMemory, folder string) error {
+	current := u.Now().Sub(m.tested).Abs() < m.keep
+	if current && m.result != nil {
+		return m.result
+	}
+	if folder != "" && m.paging < upstream.FullPaging && u.Vault.PagingFor(ctx, folder) > m.paging {
+		m.paging = upstream.FullPaging
+		current = false
+	}
+
+	if !current {
+		m.keep, m.result = u.runTrial(ctx, folder, m.paging)
+		m.tested = u.Now()
+	}
+	return m.result
+}
+
+// runTrial tests the upstream, and returns how long the result holds. An outage says nothing about the upstream's behaviour.
+func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int) (keep time.Duration, _ error) {
+	// The test may create a customer's folder, which would hide that the upstream has lost its disk.
+	if err := u.verify(ctx); err != nil {
+		return 0, err
+	}
+
+	err := u.Vault.Verify(ctx, folder, paging)
+	if err == nil || errors.Is(err, upstream.ErrNoListing) {
+		u.Trial.failed.Store(false)
+		if err != nil { // the provider may add listings at any time, and this test was short
+			return keepFailedTrial, err
+		}
+		return keepPassedTrial, nil
+	}
+	if outage := u.Vault.Ping(ctx); outage != nil {
+		return 0, wrapUpstreamError(outage)
+	}
+
+	u.Trial.log.Error("the upstream has failed the gate's test: run dcann gate check", "error", err)
+	err = fmt.Errorf("%w: %w", errFailedTrial, err)
+	if folder == "" && errors.Is(err, upstream.ErrNoScratch) { // the next request may bring a folder that the gate may write to
+		return 0, err
+	}
+	u.Trial.failed.Store(true)
+	return keepFailedTrial, err
+}
+
+// trialResult waits for the result of the test for the place at path, which may be empty. See isVerdict.
+func (u UpstreamFolders) trialResult(ctx context.Context, path string) error {
+	r := trialRequest{result: make(chan error, 1)}
+	if path != "" {
+		err := u.Store.View(ctx, func(t *rows.Txn) error {
+			r.folder = t.Folder(path) + "/"
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	select {
+	case u.Trial.requests <- r:
+	case <-u.Trial.stopped:
+		return context.Canceled
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+
+	select {
+	case err := <-r.result:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// isVerdict reports whether an error of trialResult is about the upstream's behaviour. Otherwise the test has not finished.
+func isVerdict(err error) bool {
+	return errors.Is(err, errFailedTrial) || errors.Is(err, upstream.ErrNoListing)
+}
+
+var (
+	errTrialRunning = &grant.Error{Reason: vault.Unavailable, RetryAfter: 10 * time.Second,
+		Detail: "the vault is testing its storage before it moves or deletes a folder: try again in a minute"}
+	errUnsafeMove = grant.Errorf(vault.Conflict, "this vault cannot move or delete a folder safely, "+
+		"because its storage has failed the gate's test: ask its provider to run dcann gate check. The folder was kept")
+)
+
+// AllowMove returns an error for the holder unless the upstream has passed the test. path is that of the holder's place, or
+// empty if there is none yet. A gate without an upstream allows every move.
+func (u UpstreamFolders) AllowMove(ctx context.Context, path string) error {
+	err := u.resultForHolder(ctx, path)
+	if errors.Is(err, upstream.ErrNoListing) {
+		return grant.Errorf(vault.Conflict, "this vault cannot take part in a move, because its storage lists no folders")
+	}
+	return err
+}
+
+// AllowDeletion is like AllowMove, for a holder's deletion of a place, which usually follows a copy of the listed files.
+// An upstream without listings has misled nobody.
+func (u UpstreamFolders) AllowDeletion(ctx context.Context, path string) error {
+	if err := u.resultForHolder(ctx, path); !errors.Is(err, upstream.ErrNoListing) {
+		return err
+	}
+	return nil
+}
+
+func (u UpstreamFolders) resultForHolder(ctx context.Context, path string) error {
+	if u.Vault == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, holderPatience, errTrialRunning)
+	defer cancel()
+	err := u.trialResult(ctx, path)
+	if errors.Is(err, errFailedTrial) {
+		return errUnsafeMove
+	}
+	return err
+}

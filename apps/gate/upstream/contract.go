@@ -1,0 +1,257 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// This file tests the part of the upstream's contract (docs/apps/upstream.md) on which moves and erasures depend. The tests
+// run in order in one scratch folder, and later ones use the files of earlier ones.
+
+var (
+	// ErrNoListing says that the upstream stores and deletes files, but cannot list a folder. The contract allows that.
+	ErrNoListing = errors.New("the upstream lists no folders")
+	// ErrNoScratch says that the test could not write its first file.
+	ErrNoScratch = errors.New("cannot create a scratch folder")
+)
+
+const (
+	keptFile    = "sub.txt" // stays until the end. Its name begins like the subfolder's
+	encodedFile = "5% é.txt"
+	deepFile    = "sub/deep/empty"
+	testContent = "content"
+)
+
+// The numbers of files with which paging is tested. The full test has one more than a page of an S3 listing.
+const (
+	QuickPaging = 101
+	FullPaging  = 1001
+)
+
+// PagingFor returns the size of the test that shows whether a folder is listed completely. A page that holds QuickPaging
+// entries cannot have cut short a smaller folder.
+func (v *Vault) PagingFor(ctx context.Context, dir string) int {
+	const maxFolders = 16
+	entries := 0
+	for i, dirs := 0, []string{dir}; i < len(dirs); i++ {
+		items, err := v.list(ctx, dirs[i])
+		entries += len(items)
+		if err != nil || entries >= QuickPaging || i == maxFolders {
+			return FullPaging
+		}
+
+		for _, item := range usable(items) {
+			if isFolder(item.Name) {
+				dirs = append(dirs, dirs[i]+item.Name)
+			}
+		}
+	}
+	return QuickPaging
+}
+
+// Verify tests whether the upstream lists whole folders and deletes what it is told to. It tests paging with the given number
+// of small files in a scratch folder, and removes them again. That folder is in the root, or in the folder fallback if the gate
+// may not write to the root. fallback ends in a slash, or is empty.
+//
+// The error is ErrNoListing, or names the request that failed.
+func (v *Vault) Verify(ctx context.Context, fallback string, paging int) error {
+	t, err := v.beginTrial(ctx, "")
+	if err != nil && fallback != "" {
+		t, err = v.beginTrial(ctx, fallback)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrNoScratch, err)
+	}
+
+	for _, finding := range t.run(ctx, t.contractTests(paging)) {
+		if finding.Err != nil {
+			return finding.Err
+		}
+	}
+	if t.unlisted {
+		return ErrNoListing
+	}
+	return nil
+}
+
+func (t *trial) contractTests(paging int) []test {
+	return []test{
+		{"write and read", t.checkFiles},
+		{"absent names", t.checkAbsence},
+		{"listing", t.checkListing},
+		{"deleting a file", t.checkFileDeletion},
+		{"deleting a folder", t.checkFolderDeletion},
+		{"paging", func(ctx context.Context) (string, error) { return t.checkPaging(ctx, paging) }},
+	}
+}
+
+func (t *trial) checkFiles(ctx context.Context) (string, error) {
+	if err := t.makeFolder(ctx, parent(t.dir+deepFile)); err != nil {
+		return "", err
+	}
+	for _, file := range [][2]string{{deepFile, ""}, {encodedFile, "to be overwritten"}, {encodedFile, testContent}} {
+		if err := t.put(ctx, file[0], file[1]); err != nil {
+			return "", err
+		}
+		if _, err := t.expectContent(ctx, file[0], file[1]); err != nil {
+			return "", err
+		}
+	}
+
+	file, err := t.stat(ctx, t.dir+encodedFile)
+	if err == nil && file.Size != int64(len(testContent)) {
+		err = fmt.Errorf("got %d", file.Size)
+	}
+	return "", t.failure(http.MethodHead, encodedFile, fmt.Sprintf("200 with the Content-Length %d", len(testContent)), err)
+}
+
+// expectContent reads a file, and returns the header of the response.
+func (t *trial) expectContent(ctx context.Context, name, content string) (http.Header, error) {
+	const want = "200 with the bytes of the last PUT"
+	resp, err := t.send(ctx, request{method: http.MethodGet, path: t.dir + name})
+	if err != nil {
+		return nil, t.failure(http.MethodGet, name, want, err)
+	}
+	defer discard(resp)
+
+	back, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(content))+1))
+	if resp.StatusCode != http.StatusOK {
+		err = unexpected(http.MethodGet, resp.StatusCode)
+	} else if err == nil && string(back) != content {
+		err = errors.New("got different content")
+	}
+	return resp.Header, t.failure(http.MethodGet, name, want, err)
+}
+
+// checkAbsence tests the responses from which the gate learns whether a name is free, a file or a folder.
+func (t *trial) checkAbsence(ctx context.Context) (string, error) {
+	if err := t.expect(ctx, http.MethodHead, "absent", isAbsent, "404 for a file that does not exist"); err != nil || t.dav {
+		return "", err
+	}
+	if err := t.expect(ctx, http.MethodHead, "absent/", isAbsent, "404 for a folder that does not exist"); err != nil {
+		return "", err
+	}
+
+	notAFile := func(status int) bool { return isAbsent(status) || status/100 == 3 }
+	return "", t.expect(ctx, http.MethodHead, "sub", notAFile, "404 for a folder's name without its final slash")
+}
+
+func (t *trial) checkListing(ctx context.Context) (string, error) {
+	items, err := t.List(ctx, t.dir)
+	if errors.Is(err, errors.ErrUnsupported) && !errors.Is(err, errListingType) {
+		t.unlisted = true
+		return "it lists no folders, so holders can neither list nor move their files, and an erasure leaves the deletion to you", nil
+	}
+	if err != nil {
+		return "", t.listingFailure("", "a listing", err)
+	}
+
+	var names []string
+	for _, item := range items {
+		names = append(names, item.Name)
+	}
+	got := fmt.Errorf("it has the names %q", names)
+	switch {
+	case len(items) == 0:
+		return "", t.listingFailure("", "a listing of the files that were just written",
+			errors.New("the folder is empty or absent. A server without folders must answer 404 to HEAD of its root too"))
+	case !slices.Contains(names, "sub/"):
+		return "", t.listingFailure("", `a listing with the subfolder "sub/"`, got)
+	case !slices.Contains(names, encodedFile):
+		return "", t.listingFailure("", fmt.Sprintf("a listing with the percent-encoded ID %q for the file %q",
+			url.PathEscape(encodedFile), encodedFile), got)
+	case !slices.Equal(names, []string{encodedFile, keptFile, "sub/"}):
+		return "", t.listingFailure("", "a listing of exactly two files and one subfolder", got)
+	}
+
+	if !t.dav {
+		if err := t.expect(ctx, http.MethodHead, "sub/", succeeded, "200 for a folder that exists"); err != nil {
+			return "", err
+		}
+	}
+
+	size := items[0].Size
+	if size != 0 && size != int64(len(testContent)) {
+		want := fmt.Sprintf("a listing with the size %d for the file %q", len(testContent), encodedFile)
+		return "", t.listingFailure("", want, fmt.Errorf("got %d", size))
+	}
+	return habitIf(size == 0 || items[0].Modified.IsZero(), "its listings lack the size or the time of files, so the gate's do too"), nil
+}
+
+func (t *trial) listingFailure(name, want string, got error) error {
+	if t.dav {
+		return t.failure("PROPFIND", name, want, got)
+	}
+	return t.failure(http.MethodGet, name, want, got)
+}
+
+func (t *trial) checkFileDeletion(ctx context.Context) (string, error) {
+	if err := t.expect(ctx, http.MethodDelete, encodedFile, succeeded, "204"); err != nil {
+		return "", err
+	}
+	return "", t.expect(ctx, http.MethodHead, encodedFile, isAbsent, "404 after a DELETE of this file")
+}
+
+func (t *trial) checkFolderDeletion(ctx context.Context) (string, error) {
+	if t.unlisted {
+		return notTested, nil
+	}
+
+	if err := t.remove(ctx, t.dir+"sub/"); err != nil {
+		return "", t.failure(http.MethodDelete, "sub/", "409 while the folder has children, and 204 once they are deleted", err)
+	}
+	for _, name := range []string{deepFile, "sub/"} {
+		if err := t.expect(ctx, http.MethodHead, name, isAbsent, `404 after a DELETE of the folder "sub/"`); err != nil {
+			return "", err
+		}
+	}
+	return "", t.expect(ctx, http.MethodHead, keptFile, succeeded, `200, because this file is not in the deleted folder "sub/"`)
+}
+
+func (t *trial) checkPaging(ctx context.Context, files int) (string, error) {
+	if t.unlisted {
+		return notTested, nil
+	}
+
+	name := func(i int) string { return fmt.Sprintf("many/%04d", i) }
+	if err := t.makeFolder(ctx, t.dir+"many/"); err != nil {
+		return "", err
+	}
+	if err := t.put(ctx, name(0), "x"); err != nil { // alone, since it may create the folder
+		return "", err
+	}
+
+	writers, writing := errgroup.WithContext(ctx)
+	writers.SetLimit(4)
+	for i := 1; i < files && writing.Err() == nil; i++ {
+		writers.Go(func() error { return t.put(ctx, name(i), "x") })
+	}
+	if err := writers.Wait(); err != nil {
+		return "", err
+	}
+
+	items, err := t.List(ctx, t.dir+"many/")
+	if err == nil && len(items) != files {
+		err = fmt.Errorf("it has %d", len(items))
+	}
+	return "", t.listingFailure("many/", fmt.Sprintf("one listing with all %d files", files), err)
+}
+
+const notTested = "not tested, because it lists no folders"
+
+// put writes a file with a single request.
+func (t *trial) put(ctx context.Context, name, content string) error {
+	status, err := t.status(ctx, putRequest(t.dir+name, "", strings.NewReader(content), int64(len(content))))
+	if err == nil && !succeeded(status) {
+		err = unexpected(http.MethodPut, status)
+	}
+	return t.failure(http.MethodPut, name, "201 or 204", err)
+}

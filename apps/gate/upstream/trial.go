@@ -1,0 +1,126 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
+type Finding struct {
+	Test  string
+	Habit string // a quirk of the upstream, and what it means for the gate's customers
+	Err   error  // the gate cannot work with this upstream
+}
+
+// test returns a description of a quirk (a habit), or "" if the server does not have it.
+type test struct {
+	name string
+	run  func(context.Context) (habit string, _ error)
+}
+
+// trial is a run of tests in one scratch folder. It notes what it writes, because it cannot rely on the listings of the
+// server under test to clean up.
+type trial struct {
+	folder
+	unlisted bool // the server lists no folders
+
+	mu      sync.Mutex
+	written map[string]bool // the paths of files and folders
+}
+
+// beginTrial creates a scratch folder with one file in the folder dir. After a success, the caller must call run.
+func (v *Vault) beginTrial(ctx context.Context, dir string) (*trial, error) {
+	t := &trial{written: map[string]bool{}}
+	noting := *v
+	noting.onPut = t.note
+
+	const create = true
+	var err error
+	t.folder, err = noting.open(ctx, dir+scratchName()+"/", create)
+	err = t.failure("PROPFIND", "", "405, or WebDAV's response", err)
+	if err == nil {
+		err = t.put(ctx, keptFile, testContent)
+	}
+	if err != nil {
+		v.cleanUp(ctx, t.dir)
+		return nil, err
+	}
+	return t, nil
+}
+
+// note records a file, and its parents up to the scratch folder.
+func (t *trial) note(path string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for ; strings.HasPrefix(path, t.dir); path = parent(path) {
+		t.written[path] = true
+	}
+}
+
+// run runs tests until one fails, and then removes the scratch folder.
+func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
+	failed := false
+	for _, test := range tests {
+		habit, err := test.run(ctx)
+		findings = append(findings, Finding{Test: test.name, Habit: habit, Err: err})
+		if err != nil {
+			failed = true
+			break
+		}
+	}
+
+	if ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), t.options.Timeout)
+		defer cancel()
+	}
+
+	var err error
+	if failed || t.unlisted || t.RemoveAll(ctx, t.dir) != nil {
+		err = t.removeWritten(ctx)
+	}
+	if err == nil {
+		err = t.expect(ctx, http.MethodHead, keptFile, isAbsent, "404 after its deletion")
+	}
+	if err != nil {
+		err = fmt.Errorf("%w. Delete the test folder %s yourself", err, t.dir)
+	}
+	return append(findings, Finding{Test: "cleaning up", Err: err})
+}
+
+// removeWritten deletes each file and folder with a request of its own, children first.
+func (t *trial) removeWritten(ctx context.Context) (failure error) {
+	for _, path := range slices.Backward(slices.Sorted(maps.Keys(t.written))) {
+		status, err := t.status(ctx, request{method: http.MethodDelete, path: path})
+		if err != nil {
+			return err
+		}
+		if failure == nil && isOutage(status) {
+			failure = t.failure(http.MethodDelete, path[len(t.dir):], "204 or 404", unexpected(http.MethodDelete, status))
+		}
+	}
+	return failure
+}
+
+// expect sends a request without a body for a name in the scratch folder. want describes the statuses that ok accepts.
+func (t *trial) expect(ctx context.Context, method, name string, ok func(status int) bool, want string) error {
+	status, err := t.status(ctx, request{method: method, path: t.dir + name})
+	if err == nil && !ok(status) {
+		err = errors.New(strings.TrimSpace(fmt.Sprintf("got %d %s", status, http.StatusText(status))))
+	}
+	return t.failure(method, name, want, err)
+}
+
+// failure adds the request and the expected response to an error. It returns nil for nil.
+func (f folder) failure(method, name, want string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %s: expected %s, but %w", method, f.urlOf(f.dir+name).EscapedPath(), want, err)
+}

@@ -1,0 +1,378 @@
+package gate_test
+
+import (
+	"cmp"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// contractServer is an upstream in memory. It follows docs/apps/upstream.md, apart from one mistake.
+type contractServer struct {
+	recursive bool // DELETE removes a folder with its contents, in place of a 409
+
+	mu      sync.Mutex
+	mistake string
+	delay   time.Duration     // of each request
+	files   map[string]string // by path
+	log     []string          // the requests
+}
+
+const (
+	omitsSubfolders = "listing omits subfolders"
+	stopsAt100      = "listing stops at 100"
+	stopsAt1000     = "listing stops at 1000"
+	noFolders       = "no folders"
+	onlyRoot        = "no folder but the root"
+	keepsFiles      = "DELETE keeps the file"
+	keepsFolders    = "DELETE keeps the folder"
+	deletesByPrefix = "DELETE of a folder takes its name for a prefix"
+	plainJSON       = "listing has a plain media type"
+	anyFolder       = "200 for any folder"
+	unencodedIDs    = "unencoded IDs"
+	wrongSizes      = "wrong sizes"
+)
+
+// mistakes has the parts of the failure that "dcann gate check" reports for each mistake.
+var mistakes = map[string][]string{
+	omitsSubfolders: {"GET /dcann-scratch-", `expected a listing with the subfolder "sub/"`},
+	stopsAt100:      {"GET /dcann-scratch-", "/many/: expected one listing with all 1001 files, but it has 100"},
+	stopsAt1000:     {"GET /dcann-scratch-", "but it has 1000"},
+	noFolders:       nil,
+	onlyRoot:        {"GET /dcann-scratch-", "must answer 404 to HEAD of its root"},
+	keepsFiles:      {"HEAD /dcann-scratch-", "expected 404 after a DELETE of this file, but got 200"},
+	keepsFolders:    {"HEAD /dcann-scratch-", "expected 404 after a DELETE of the folder"},
+	deletesByPrefix: {"HEAD /dcann-scratch-", "/sub.txt: expected 200"},
+	plainJSON:       {"GET /dcann-scratch-", `must be application/ld+json, and is "application/json"`},
+	anyFolder:       {"HEAD /dcann-scratch-", "/absent/: expected 404 for a folder that does not exist, but got 200"},
+	unencodedIDs:    {"GET /dcann-scratch-", `"5% é.txt" is not a percent-encoded URL`},
+	wrongSizes:      {"GET /dcann-scratch-", "with the size 7"},
+}
+
+func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	var delay time.Duration
+	c.with(func() { delay = c.delay })
+	time.Sleep(delay)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	path := r.URL.Path
+	c.log = append(c.log, r.Method+" "+path)
+
+	content, exists := c.files[path]
+	switch {
+	case !slices.Contains([]string{"GET", "HEAD", "PUT", "DELETE"}, r.Method):
+		w.WriteHeader(http.StatusMethodNotAllowed)
+	case strings.HasSuffix(path, "/"):
+		c.serveFolder(w, r.Method, path)
+	case r.Method == "PUT":
+		c.files[path] = string(body)
+	case !exists:
+		w.WriteHeader(http.StatusNotFound)
+	case r.Method != "DELETE":
+		w.Header().Set("Content-Length", fmt.Sprint(len(content)))
+		fmt.Fprint(w, content)
+	case c.mistake != keepsFiles:
+		delete(c.files, path)
+	}
+}
+
+func (c *contractServer) serveFolder(w http.ResponseWriter, method, dir string) {
+	children := c.children(dir)
+	absent := len(children) == 0 && c.mistake != anyFolder || c.mistake == onlyRoot
+	switch {
+	case c.mistake == noFolders, absent && dir != "/":
+		w.WriteHeader(http.StatusNotFound)
+	case method != "DELETE":
+		c.list(w, children)
+	case c.mistake == keepsFolders:
+	case !c.recursive && c.mistake != deletesByPrefix && len(children) > 0:
+		w.WriteHeader(http.StatusConflict)
+	case c.mistake != keepsFiles:
+		if c.mistake == deletesByPrefix {
+			dir = strings.TrimSuffix(dir, "/")
+		}
+		maps.DeleteFunc(c.files, func(path, _ string) bool { return strings.HasPrefix(path, dir) })
+	}
+}
+
+// children returns the sizes of a folder's children by their names.
+func (c *contractServer) children(dir string) map[string]int {
+	children := map[string]int{}
+	for path, content := range c.files {
+		if rest, inside := strings.CutPrefix(path, dir); inside {
+			children[strings.SplitAfter(rest, "/")[0]] = len(content)
+		}
+	}
+	return children
+}
+
+func (c *contractServer) list(w http.ResponseWriter, children map[string]int) {
+	limit := cmp.Or(map[string]int{stopsAt100: 100, stopsAt1000: 1000}[c.mistake], len(children))
+	var contains []map[string]any
+	for _, name := range slices.Sorted(maps.Keys(children)) {
+		if len(contains) == limit || c.mistake == omitsSubfolders && strings.HasSuffix(name, "/") {
+			continue
+		}
+		item := map[string]any{"id": (&url.URL{Path: name}).String(), "size": children[name]}
+		switch c.mistake {
+		case unencodedIDs:
+			item["id"] = name
+		case wrongSizes:
+			item["size"] = 4096
+		}
+		contains = append(contains, item)
+	}
+
+	w.Header().Set("Content-Type", "application/ld+json")
+	if c.mistake == plainJSON {
+		w.Header().Set("Content-Type", "application/json")
+	}
+	_ = json.MarshalWrite(w, map[string]any{"contains": append([]map[string]any{}, contains...)})
+}
+
+// with runs fn while the server answers no request.
+func (c *contractServer) with(fn func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fn()
+}
+
+// count returns the number of files whose path has this prefix.
+func (c *contractServer) count(prefix string) (n int) {
+	c.with(func() {
+		for path := range c.files {
+			if strings.HasPrefix(path, prefix) {
+				n++
+			}
+		}
+	})
+	return n
+}
+
+func TestCheckNamesEachMistake(t *testing.T) {
+	t.Parallel()
+	for _, mistake := range append(slices.Sorted(maps.Keys(mistakes)), "") {
+		t.Run(cmp.Or(mistake, "none"), func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				server := &contractServer{mistake: mistake, recursive: true, files: map[string]string{"/s/a": "a customer's"}}
+				var failures error
+				var notes string
+				for _, f := range upstreamOf(t, server).Check(t.Context()) {
+					failures = errors.Join(failures, f.Err)
+					notes += f.Habit
+				}
+
+				want := mistakes[mistake]
+				missing := func(part string) bool { return !strings.Contains(fmt.Sprint(failures), part) }
+				if (failures == nil) != (want == nil) || slices.ContainsFunc(want, missing) {
+					t.Errorf("got the failures %v, want %q", failures, want)
+				}
+				if strings.Contains(notes, "lists no folders") != (mistake == noFolders) {
+					t.Errorf("got the notes %q, want one about folders only for a server without them", notes)
+				}
+
+				if left := server.count("/dcann-scratch-"); left > 0 && missing("Delete the test folder") {
+					t.Errorf("%d test files are left, and no failure says so", left)
+				} else if left > 0 && mistake != keepsFiles {
+					t.Errorf("%d test files are left", left)
+				}
+				for _, request := range server.log {
+					if _, path, _ := strings.Cut(request, " "); path != "/" && !strings.HasPrefix(path, "/dcann-scratch-") {
+						t.Errorf("%s is outside the scratch folder", request)
+					}
+				}
+			})
+		})
+	}
+}
+
+// aliceFiles returns the number of files that newContractScene gives Alice: more than a page.
+func aliceFiles(mistake string) int {
+	if mistake == stopsAt1000 {
+		return 1003
+	}
+	return 123
+}
+
+// newContractScene returns a scene whose upstream makes a mistake from now on. Alice's folder has a subfolder, and a name that
+// needs encoding.
+func newContractScene(t *testing.T, mistake string, recursive bool) (*scene, *contractServer) {
+	server := &contractServer{recursive: recursive, files: map[string]string{}}
+	s := newUpstreamScene(t, server)
+	server.with(func() {
+		server.mistake = mistake
+		server.files["/"+s.path+"/2026/receipt"] = "x"
+		server.files["/"+s.path+"/a#b"] = "x"
+		for i := range aliceFiles(mistake) - 3 {
+			server.files[fmt.Sprintf("/%s/f%03d", s.path, i)] = "x"
+		}
+	})
+	return s, server
+}
+
+// moveAway does a wallet's steps at the old vault, and returns how many files it has found to copy.
+func (s *scene) moveAway() (copied int, _ error) {
+	holder := s.holder()
+	to := vault.End{Provider: s.shop.ID, Path: "s/new"}
+	for _, freeze := range []bool{false, true} {
+		if _, err := holder.Move(s.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: to, Freeze: freeze}); err != nil {
+			return 0, err
+		}
+	}
+
+	files, _, err := holder.Walk(s.Context(), s.path)
+	if err != nil {
+		return 0, err
+	}
+	return len(files), holder.DeletePlace(s.Context(), "purchases", s.path)
+}
+
+// Nobody has run "dcann gate check". The gate's own test must stop the move, and the erase must name what may remain.
+func TestWrongUpstreamLosesNothing(t *testing.T) {
+	t.Parallel()
+	for mistake := range mistakes {
+		for _, recursive := range []bool{true, false} {
+			t.Run(fmt.Sprint(mistake, ", recursive ", recursive), func(t *testing.T) {
+				gatetest.Bubble(t, func(t *testing.T) {
+					s, server := newContractScene(t, mistake, recursive)
+					if mistake == noFolders || mistake == onlyRoot { // the gate never sees a folder of such a server
+						s.noError(s.vault.Config.Rows.Update(t.Context(), forgetFolder(s.path)))
+					}
+					checkMoveIsRefused(s, mistake)
+					s.equal("files after the move", server.count("/"+s.path+"/"), aliceFiles(mistake))
+					checkEraseNamesRemains(s, server)
+				})
+			})
+		}
+	}
+}
+
+func forgetFolder(path string) func(storage.Tx) error {
+	return func(tx storage.Tx) error { return tx.Delete(rows.PrefixFolderSeen + path) }
+}
+
+func checkMoveIsRefused(s *scene, mistake string) {
+	ctx := s.Context()
+	s.wantReason(vault.Conflict, errOf(s.moveAway()))
+	arriving := vault.PlaceRequest{From: vault.End{Provider: s.shop.ID, Path: "s/old"}}
+	s.wantReason(vault.Conflict, errOf(s.holder().Move(ctx, "other", arriving)))
+	if mistake != noFolders {
+		s.wantReason(vault.Conflict, s.holder().DeletePlace(ctx, "purchases", s.path))
+	}
+
+	s.noError(s.read(s.shopSession(s.giveGrant(nil))))
+	s.Pass(10 * time.Second)
+	warned := strings.Contains(fmt.Sprint(must(s.vault.Gate.Ready(ctx))), "run dcann gate check")
+	s.equal("a warning of the failed test", warned, mistake != noFolders)
+}
+
+func checkEraseNamesRemains(s *scene, server *contractServer) {
+	ctx := s.Context()
+	customers := s.vault.Gate.Customers()
+	for run := range 2 {
+		_, err := customers.BeginErase(ctx, s.alice.ID)
+		if run > 0 && err == nil { // the quick test passes, and is enough to see that the folder is empty
+			s.equal("mistake of a server that completes an erase", server.mistake, stopsAt1000)
+			s.equal("files after the erase", server.count("/s/"), 0)
+			return
+		}
+		s.errorIs(err, gate.ErrFilesMayRemain)
+		s.contains(err.Error(), " under "+s.path+"/, because ")
+		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, string(s.alice.ID)), "")
+		customers = s.restart(func(*gate.Config) {})
+	}
+
+	server.with(func() { clear(server.files) })
+	s.equal("confirmed folders", fmt.Sprint(must(customers.ConfirmDeleted(ctx, s.alice.ID))), "["+s.path+"/]")
+	s.noError(errOf(customers.Erase(ctx, s.alice.ID)))
+	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
+}
+
+func TestCorrectUpstreamIsTestedOnceAndGetsOneDelete(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s, server := newContractScene(t, "", true)
+		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
+		s.equal("files after the move", server.count("/"), 0)
+
+		outsideTest := slices.DeleteFunc(slices.Clone(server.log), func(r string) bool { return !strings.HasPrefix(r, "DELETE /s/") })
+		s.equal("deletions", fmt.Sprint(outsideTest), "[DELETE /"+s.path+"/]")
+
+		s.noError(errOf(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID)))
+		s.equal("tests", strings.Count(strings.Join(server.log, "\n"), "/many/1000"), 1)
+	})
+}
+
+// A small folder moves at once. A large one needs the full test, which goes on after the request that has started it.
+func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})
+		small.equal("copied files", must(small.moveAway()), 1)
+
+		large, server := newContractScene(t, "", true)
+		server.with(func() { server.delay = 100 * time.Millisecond })
+		large.wantReason(vault.Unavailable, errOf(large.moveAway()))
+		large.equal("copied files", must(large.moveAway()), aliceFiles(""))
+	})
+}
+
+// The quick test of an earlier, small move does not vouch for a large folder.
+func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s, server := newContractScene(t, stopsAt1000, true)
+		other := must(s.holder().Place(t.Context(), "other", ""))
+		s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
+
+		s.wantReason(vault.Conflict, errOf(s.moveAway()))
+		s.equal("files after the move", server.count("/s/"), aliceFiles(stopsAt1000))
+	})
+}
+
+func TestRepairedUpstreamNeedsNoRestart(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s, server := newContractScene(t, keepsFiles, true)
+		customers := s.vault.Gate.Customers()
+		s.wantReason(vault.UpstreamFailed, s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.errorIs(errOf(customers.Erase(t.Context(), s.alice.ID)), gate.ErrFilesMayRemain)
+
+		server.with(func() { server.mistake = "" })
+		s.Pass(time.Minute)
+		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
+		s.equal("files after the erase", server.count("/s/"), 0)
+	})
+}
+
+func TestUpstreamWithoutFoldersKeepsServing(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newUpstreamScene(t, &contractServer{mistake: noFolders, files: map[string]string{}})
+		customers := s.vault.Gate.Customers()
+		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.noError(s.put("b.txt", "b"))
+		s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
+		s.equal("folders confirmed before the erase", len(must(customers.ConfirmDeleted(t.Context(), s.alice.ID))), 0)
+
+		_, err := customers.Erase(t.Context(), s.alice.ID)
+		s.errorIs(err, gate.ErrFilesMayRemain)
+		s.contains(err.Error(), s.path+"/, because the upstream lists no folders")
+
+		// Nobody may be told to delete a folder that has a new owner.
+		must(s.vault.Gate.AddPlace(t.Context(), s.Passport().ID, "purchases", s.path))
+		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
+	})
+}
