@@ -72,7 +72,7 @@ func TestUpstreamRecipe(t *testing.T) {
 	const erase = `dcann gate customer erase --data own --admin unix:own.sock --yes "$@"`
 	join := func() *holder {
 		h := s.newHolderAt(t, own)
-		s.shell(t, `printf shoes | dcann --wallet "$1" vault put "$2" -`, h.wallet, file)
+		s.shell(t, `printf shoes | dcann --wallet "$1" vault put --yes "$2" -`, h.wallet, file)
 		return h
 	}
 
