@@ -11,7 +11,7 @@ import { createServer } from 'node:http'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { SDJwtVcInstance } from '@sd-jwt/sd-jwt-vc'
+import { SdJwtVcInstance } from '@sd-jwt/sd-jwt-vc'
 import { decodeJwt } from 'jose'
 import Provider from 'oidc-provider'
 import { publicKey } from './jose.mjs'
@@ -149,7 +149,7 @@ async function verifyAttestation(text) {
   const method = document.verificationMethod.find(({ id }) => id === `${attestor}#sign-1`)
   const key = publicKey(method.publicKeyMultibase, 'Ed25519')
 
-  const library = new SDJwtVcInstance({
+  const library = new SdJwtVcInstance({
     hasher: (data) =>
       createHash('sha256')
         .update(Buffer.from(/** @type {any} */ (data)))
