@@ -111,10 +111,13 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 		return done, err
 	}
 
-	if re.record.keys, err = re.deviceKeys(key.Public().Multikey(), r.NewSheet); err != nil {
+	fresh, err := re.deviceKeys(key.Public().Multikey(), r.NewSheet)
+	if err != nil {
 		return done, err
 	}
+	re.record.keys = fresh
 	err = re.record.change(ctx, key, func(history *registry.Replay) (*wallet.Draft, error) {
+		re.record.keys = fresh // an earlier draft may have chosen the present keys
 		d, err := re.draft(ctx, history, key, r)
 		if err == nil {
 			done.Undone = d.Undo
@@ -138,6 +141,9 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 	}
 	if err := re.record.findStrands(ctx); err != nil {
 		return done, advice.RecoveryPartial.Of(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
+	}
+	if re.record.keys.rotation.Public().Multikey() != fresh.rotation.Public().Multikey() {
+		re.device.Owner.NewKeys = re.device.Owner.Keys
 	}
 	if err := re.device.finish(); err != nil {
 		return done, err
@@ -192,6 +198,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 		d.Record.Rotation = []jws.Multikey{r.NewSheet.multikey()}
 	case !r.KeepKeys:
 		d.Record.Rotation = d.Record.Rotation[:rank+1]
+	case d.Undo != "":
+		re.keepPresentKeys(d.Record)
 	}
 	if err := re.record.keys.list(d.Record, re.record.withLost(history.Operations())); err != nil {
 		return nil, err
@@ -212,6 +220,19 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 		return d, re.approveReplacement(inv, d, r.NewSheet)
 	}
 	return d, re.device.Preview(inv.Would(d.Content))
+}
+
+// keepPresentKeys chooses this device's present keys instead of new ones, if record still lists the device. Otherwise each undo
+// of the holder's own mistake would use up one of the passport's five rotation keys.
+func (re *Recovery) keepPresentKeys(record *registry.Record) {
+	if re.device.Owner.Keys.Rotation == "" {
+		return
+	}
+
+	present, err := re.device.readKeys(re.device.Owner.Keys)
+	if err == nil && record.Entitled(present.rotation.Public().Multikey()) { // an unreadable key is replaced
+		re.record.keys = present
+	}
 }
 
 // warnOfOtherOwners warns if somebody else may still control the passport after a recovery with key. It returns the keys that

@@ -280,6 +280,9 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 		}
 	}
 	_, err = tr.vaults.setStrands(ctx, d.Strand)
+	if err == nil && missing != nil && back == nil {
+		tr.record.device.say("strand %s is in your passport again", name)
+	}
 	return back, err
 }
 

@@ -123,6 +123,34 @@ func TestEveryUndoOfOwnMistakeKeepsHerDevices(t *testing.T) {
 	}
 }
 
+// A passport has at most five rotation keys, so an undo on a listed device must not add one.
+func TestUndoOfOwnMistakeOnTheSameDeviceAddsNoKey(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		laptop, id := d.addHolder(d.addVault("Vault"))
+		g := d.approve(laptop)
+		before := laptop.history(id).InForce()
+
+		op := laptop.runLine("passport deactivate --yes %s", id)
+		laptop.runLine("wallet recover --yes --keep-keys --undo %s ./sheet", op)
+		after := laptop.history(id).InForce()
+		if !slices.Equal(after.Rotation, before.Rotation) || len(after.Keys) != len(before.Keys) {
+			t.Errorf("the passport has %+v: expected the keys of %+v", after, before)
+		}
+		d.expectShopReads(g, "shoes")
+
+		laptop.runLine("strand remove --yes --id purchases")
+		laptop.resultOf("vault undelete purchases").expect(program.ExitOK, "in your passport again")
+
+		// After a theft, the thief may have a copy of this device's keys.
+		op = laptop.runLine("passport deactivate --yes %s", id)
+		laptop.runLine("wallet recover --yes --undo %s ./sheet", op)
+		if laptop.history(id).InForce().Entitled(before.Rotation[1]) {
+			t.Error("the device's former rotation key is still in force")
+		}
+	})
+}
+
 // Since a restore, the key phone has changed the record. The lost changes still list that key, so the repair must ask.
 func TestRepairAsksWhetherSignerOfUndoneChangeStays(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -271,7 +271,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 	case back == nil && !sel.At.IsZero():
 		opts.session.Say("nothing was restored: no file of %s had a different version at the time given with --at", strand)
 	case back == nil:
-		opts.session.Say("no file of %s was missing, so nothing was restored", strand)
+		opts.session.Say("no file of %s was missing", strand)
 	}
 	return opts.session.Show(back, func(io.Writer) {})
 }
