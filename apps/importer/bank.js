@@ -140,7 +140,10 @@ export async function addTransactions(entries, tally, facts) {
   })
 
   await settleSharedDays(payments, settings.source, tally)
-  await tally.run.each(payments, ({ record }) => tally.add(record))
+  await tally.run.each(payments, ({ entry, record }) => {
+    tally.add(record)
+    if (!entry.reference) tally.idsByFile.at(-1)?.push(record.id)
+  })
 }
 
 /**

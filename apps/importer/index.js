@@ -135,6 +135,7 @@ export { limits, Refusal }
  *   With a currency behind it, the amount counts, but not in that currency
  * @property {string[]} marks of the rows of each file's first and last day, to be kept for Stored.marks
  * @property {Set<string>} continuedDays the days whose payments come on top of the stored ones, by the holder's answer
+ * @property {string[][]} idsByFile the ids of each file's transactions that have no reference from the bank
  * @property {Note[]} notes
  * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form
  *   ambiguous
@@ -349,6 +350,7 @@ async function partOf(kind, tally) {
     omitted,
     marks: [...tally.marks],
     continuedDays: tally.continuedDays,
+    idsByFile: tally.idsByFile,
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
     unread: unread.sort(byFileAndRow),

@@ -205,6 +205,36 @@ const monthOf = (date) => date.slice(0, 7)
 const transactionsOf = ({ shape, months }) => (shape === 'transaction' ? [...months.values()].flat() : [])
 
 /**
+ * Pairs the new transactions of a file with those of the part's earlier files that have their day and amount, but other
+ * words. Importing the files one by one would find these pairs too.
+ * @param {Part} part
+ * @param {(record: AnyRecord) => boolean} isStored
+ */
+function alikeBetweenFiles(part, isStored) {
+  /** @type {Pair[]} */
+  const pairs = []
+  if (part.idsByFile.length < 2) return pairs
+
+  const isOpen = (/** @type {AnyRecord} */ record) => !isStored(record) && !part.continuedDays.has(record.bookingDate)
+  const open = transactionsOf(part).filter(isOpen)
+  const unseen = new Map(open.map((record) => [record.id, record]))
+  /** @type {Map<string, AnyRecord[]>} */
+  const earlier = new Map()
+  for (const ids of part.idsByFile) {
+    const own = ids.flatMap((id) => unseen.get(id) ?? [])
+    const hashes = new Set(ids.map((id) => idParts(id).hash))
+    for (const [key, records] of Map.groupBy(own, dayAndAmount)) {
+      const others = earlier.get(key) ?? []
+      const lacking = others.filter(({ id }) => !hashes.has(idParts(id).hash))
+      records.slice(0, lacking.length).forEach((record, i) => pairs.push([record, lacking[i]]))
+      earlier.set(key, others.concat(records))
+    }
+    for (const id of ids) unseen.delete(id)
+  }
+  return pairs
+}
+
+/**
  * The months in and around a part, and those that its transactions would have with day and month swapped.
  * @param {Part} part
  */
@@ -271,6 +301,9 @@ export class Known {
     for (const part of parts) {
       const { shape, source } = part
       const count = { fresh: 0, ...this.#overlap(part) }
+      const between = alikeBetweenFiles(part, (record) => this.#has(part, record))
+      count.alike += between.length
+      count.pairs = count.pairs.concat(between)
       /** @type {Batch} */
       const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map(), marks: [] }
       batch.marks = batch.marks.concat(part.marks ?? [])
@@ -290,6 +323,16 @@ export class Known {
     }
 
     return { counts, batches: [...batches.values()].filter(({ months }) => months.size > 0) }
+  }
+
+  /**
+   * Whether a transaction of a part is stored.
+   * @param {Part} part
+   * @param {AnyRecord} record
+   */
+  #has({ source }, { id, bookingDate }) {
+    const sources = this.#months.get(`transaction/${monthOf(bookingDate)}`)
+    return sources?.get(source)?.has(id) === true
   }
 
   /**

@@ -168,6 +168,8 @@ export class Tally {
   marks = new Set()
   /** @type {Set<string>} see Part */
   continuedDays = new Set()
+  /** @type {string[][]} see Part */
+  idsByFile = []
   /** @type {Questions} */
   questions
   /** @type {Map<string, number>} how often each key has occurred in this file or sheet */
@@ -197,6 +199,9 @@ export class Tally {
    * @param {Input} input
    */
   begin(input) {
+    const isNextSheet = input.counts !== undefined && input.counts === this.#input?.counts
+    if (!isNextSheet) this.idsByFile.push([])
+
     this.#input = input
     this.files.push(input.name)
     this.#seen.clear()

@@ -93,6 +93,21 @@ test('equal payments of two exports that meet on a day get the ids of one whole 
   }
 })
 
+test('a payment with other words in two exports is suspected, also if they are imported together', async () => {
+  const plain = (...rows) => ['Date,Description,Amount', ...rows].join('\n')
+  const first = plain('2026-03-02,Salary,900.00', '2026-03-03,Bus,-2.50', '2026-03-03,Bus,-2.50')
+  const ticket = '2026-03-03,BUS TICKET 12,-2.50'
+  const second = plain(ticket, ticket, ticket, '2026-03-05,Rent,-400.00')
+  assert.equal((await (await accountWith(first)).read(second)).alike, 2)
+
+  const together = new Account()
+  assert.equal((await together.store([first, second])).alike, 2)
+  assert.equal((await together.read([first, second])).alike, 0)
+
+  const repeating = plain('2026-03-02,Salary,900.00', '2026-03-03,Bus,-2.50', '2026-03-03,Bus,-2.50', ticket)
+  assert.equal((await new Account().read([first, repeating])).alike, 0)
+})
+
 test('a payment that the holder calls a repeat is stored once', async () => {
   const account = await accountWith(earlier)
   assert.equal((await account.storeWith('repeat', later)).fresh, 1)
