@@ -49,6 +49,7 @@ import (
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
+//	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.ComparePath
 //	GET  /backup/files      the names and sizes of the backups and change files of this node, as text
 //	POST /backup/files      adds name=NAME and size=BYTES to those
 //	GET  /changes           a change file (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM

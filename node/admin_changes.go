@@ -20,10 +20,16 @@ func (n *Node) adminChanges(mux *http.ServeMux) {
 		n.respond(w, r, nil, n.lastChanges.Set(time.Now()))
 	})
 
+	mux.Handle("POST "+wire.PathBackup+lastbackup.ComparePath, n.adminHandler(n.compareWithBackups))
 	mux.HandleFunc("GET "+wire.PathBackup+lastbackup.ManifestPath, n.listBackupFiles)
 	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ManifestPath, func(w http.ResponseWriter, r *http.Request) {
 		n.respond(w, r, nil, n.addBackupFile(r))
 	})
+}
+
+func (n *Node) compareWithBackups(s *session, w http.ResponseWriter, r *http.Request) {
+	s.cluster.CompareWithBackups(n.backupFiles.Unknown(r.URL.Query()["file"]))
+	n.respond(w, r, n.runs.Comparison(), nil)
 }
 
 func (n *Node) listBackupFiles(w http.ResponseWriter, r *http.Request) {

@@ -229,8 +229,8 @@ type Parts struct {
 	// Config.ManualFounding. It may be nil. dcann serve looks for the backups of an earlier registry.
 	CheckFounding func(context.Context) error
 
-	// BackedUp is cluster.Config.BackedUp. It may be nil.
-	BackedUp func(ctx context.Context, timeline string) (map[string][]uint64, error)
+	// ListBackups is cluster.Config.ListBackups. It may be nil.
+	ListBackups func(ctx context.Context) ([]string, error)
 
 	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)

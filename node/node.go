@@ -65,6 +65,7 @@ type Node struct {
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
 	backupFiles *lastbackup.Manifest
+	runs        *lastbackup.Runs
 
 	descriptors   descriptors          // the process's limit of open files
 	connections   *service.Connections // the TCP listener under public
@@ -111,6 +112,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 	n.lastChanges = lastbackup.OpenChanges(config.Data)
 	n.lookForOldData()
 	n.backupFiles = lastbackup.OpenManifest(config.Data)
+	n.runs = lastbackup.OpenRuns(config.Data)
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -293,6 +295,7 @@ func (n *Node) Close() error {
 			errs = append(errs, n.mesh.Close())
 		}
 
+		n.runs.Close()
 		errs = append(errs, n.lock.Release())
 		n.closeErr = errors.Join(errs...)
 	})

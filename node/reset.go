@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/cluster"
@@ -92,7 +93,7 @@ func resetLocked(config Config) (oldData string, err error) {
 // movesAtReset reports whether a name in the data directory is the Raft log, a state, or a record about them.
 func movesAtReset(name string) bool {
 	switch name {
-	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files":
+	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.RunsFile:
 		return true
 	}
 	return fsm.Owns(name)

@@ -144,7 +144,8 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	c.LogSigner = n.logSigner
 	c.Witnesses = n.witnessesOf
 	c.Profile = n.profile
-	c.BackedUp = n.config.BackedUp
+	c.ListBackups = n.config.ListBackups
+	c.Runs = n.runs
 	if n.mesh != nil {
 		c.NetFault = n.mesh.Fault
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json/v2"
 	"errors"
+	"time"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
@@ -16,6 +17,9 @@ const keyTimeline = "history"
 // timelineRow distinguishes a store from the company's other stores, so that its backups do not expire theirs.
 type timelineRow struct {
 	ID string `json:"id"` // random
+
+	// BackedUp is the time of the last backup. A later backup shows that the store was rolled back.
+	BackedUp time.Time `json:"backedUp,omitzero"`
 }
 
 // Timeline returns the timeline of an open connector's store, and creates it if there is none. It writes nothing otherwise, so it
@@ -43,6 +47,31 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 	return lastbackup.NewTimeline(row.ID), nil
 }
 
+// NoteBackup records a backup at t, unless the store knows a later one. It returns the timeline, and the time of its last backup.
+func NoteBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
+	timeline, err := Timeline(ctx, rows)
+	if err != nil {
+		return timeline, time.Time{}, err
+	}
+
+	var row timelineRow
+	if err := rows.View(ctx, row.read); err != nil || !t.After(row.BackedUp) {
+		return timeline, row.BackedUp, err
+	}
+
+	err = rows.Update(ctx, func(tx storage.Tx) error {
+		if err := tx.Lock(keyFormat); err != nil {
+			return err
+		}
+		if err := row.read(tx); err != nil || !t.After(row.BackedUp) {
+			return err
+		}
+		row.BackedUp = t
+		return row.write(tx)
+	})
+	return timeline, row.BackedUp, err
+}
+
 func (row *timelineRow) read(r storage.Reader) error {
 	value, err := r.Get(keyTimeline)
 	if err != nil {
@@ -54,6 +83,10 @@ func (row *timelineRow) read(r storage.Reader) error {
 // begin makes row a new timeline, and stores it.
 func (row *timelineRow) begin(t storage.Tx) error {
 	*row = timelineRow{ID: rand.Text()}
+	return row.write(t)
+}
+
+func (row *timelineRow) write(t storage.Tx) error {
 	value, err := json.Marshal(row)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
@@ -74,8 +75,8 @@ type Gate struct {
 	handler     http.Handler
 	health      storeHealth
 
-	consent consent // to the losses that this start has found
-	held    error   // see HoldGrants
+	consent consent               // to the losses that this start has found
+	held    atomic.Pointer[error] // see HoldGrants
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -214,7 +215,7 @@ func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { retu
 // The texts are for the operator: they can name internal addresses.
 func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings, err := g.guard.Check(ctx)
-	if err := cmp.Or(err, g.held); err != nil {
+	if err := cmp.Or(err, g.Held()); err != nil {
 		return nil, err
 	}
 

@@ -92,9 +92,17 @@ func (g *Gate) AcceptedJournalLoss(ctx context.Context) (time.Time, error) {
 }
 
 // HoldGrants is for a gate that may have lost revocations. It fails Ready and each access under a grant, until the gate is
-// restarted. Holders are still served. It returns the cause with the flag that accepts the loss. Call it before the gate serves.
-func (g *Gate) HoldGrants(cause string) error {
-	g.access.Held = grant.Errorf(vault.Unavailable, "this vault may have lost revocations, and waits for its provider: try again later")
-	g.held = rollback.WrongStore(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})
-	return g.held
+// restarted. Holders are still served.
+func (g *Gate) HoldGrants(cause string) {
+	const refusal = "this vault may have lost revocations, and waits for its provider: try again later"
+	g.access.Held.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
+	g.held.Store(new(rollback.WrongStore(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})))
+}
+
+// Held returns the cause of HoldGrants with the flag that accepts the loss, or nil.
+func (g *Gate) Held() error {
+	if held := g.held.Load(); held != nil {
+		return *held
+	}
+	return nil
 }

@@ -110,6 +110,7 @@ services:
     environment: &gate-environment
       <<: *proxy
       DCANN_CONFIG: /etc/dcann/gate.yaml
+      STATE_DIRECTORY: /var/lib/dcann-revocations # for the marker that keeps it from starting as a new gate
     healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7431"]}
     ports: ["127.0.0.1:7430:7430", "127.0.0.1:7431:7431"]
     volumes:
@@ -148,14 +149,18 @@ services:
     <<: *server
     profiles: [connector]
     command: [connector]
+    env_file: connector/backups.env # so that it notices a lost or rolled-back volume
     environment:
       <<: *proxy
       DCANN_CONFIG: /etc/dcann/connector.yaml
+      STATE_DIRECTORY: /var/lib/dcann-started # for the marker that keeps it from starting as a new connector
     healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7482"]}
     ports: ["127.0.0.1:7480:7480", "127.0.0.1:7481:7481", "127.0.0.1:7482:7482"] # only 7480 is for the proxy
     volumes:
       - {<<: *settings, source: ./connector}
       - connector:/var/lib/dcann
+      - {<<: *backups, source: "${DCANN_BACKUPS}/connector", read_only: true}
+      - {<<: *backups, source: "${DCANN_BACKUPS}/started", target: /var/lib/dcann-started}
   connector-backup:
     <<: *server
     profiles: [connector]

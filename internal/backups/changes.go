@@ -57,6 +57,9 @@ func (o *Output) SaveChanges(ctx context.Context, from ChangeSource) (saved Save
 	if err != nil {
 		return saved, err
 	}
+	if _, err := j.compare(FilesOf(c.unknown)); err != nil {
+		return saved, err
+	}
 	saved.File, err = j.extend(ctx, c, from)
 	if !errors.Is(err, registry.NotFound) {
 		return saved, err

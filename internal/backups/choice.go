@@ -57,7 +57,12 @@ func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 		return Catalog{}
 	}
 
-	c, err := ch.ListCandidates(ctx, ch.BackupDir)
+	// Find out first whether a bucket is gone, or the restore would wait for it as for its own files.
+	err := ch.probe(ctx, ch.BackupDir)
+	var c Catalog
+	if err == nil {
+		c, err = ch.ListCandidates(ctx, ch.BackupDir)
+	}
 	if err != nil {
 		ch.Say("WARNING: backup-dir cannot be listed, so any later changes in it are left out: %v", err)
 		return Catalog{}
@@ -72,6 +77,20 @@ func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isGiven(f.File) })
 	c.pieces = slices.DeleteFunc(c.pieces, func(p piece) bool { return isGiven(p.File) })
 	return c
+}
+
+// probe returns an error if a location cannot be listed within shortRetry, or within a shorter --retry.
+func (ch *Choice) probe(ctx context.Context, location string) error {
+	env := ch.WithDefaultRetry(shortRetry)
+	env.Retry = new(min(*env.Retry, shortRetry))
+	from, err := openStore(env, location, 0)
+	if err != nil {
+		return err
+	}
+	defer from.close()
+
+	_, err = from.list(ctx, "no-such-file", "")
+	return err
 }
 
 // Open is Input.Open. A backup that Plan has chosen does not count as named by the operator.

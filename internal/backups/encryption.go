@@ -40,7 +40,7 @@ func NewKey() (file []byte, recipient string, _ error) {
 }
 
 // checkEncryption is called before a job writes or removes anything. It refuses an unencrypted file that the operator has
-// not chosen, unless the destination may have such files of this server. Their timer must not stop, so Output.Run fails afterwards.
+// not chosen, unless this server may have been making such files. Their timer must not stop, so Output.Run fails afterwards.
 func (j job) checkEncryption(ctx context.Context, country registry.Country, series string) error {
 	if j.encrypted() || j.PlainChosen || !NeedsEncryption(country) {
 		return nil
@@ -57,19 +57,32 @@ func (j job) checkEncryption(ctx context.Context, country registry.Country, seri
 	return nil
 }
 
-// mayHavePlainFiles reports whether the destination has an unencrypted file of the series' owner, or cannot be seen.
+// mayHavePlainFiles reports whether the destination has an unencrypted file of the series' owner, cannot be seen, or may have had
+// such files of an earlier release that were moved away.
 func (j job) mayHavePlainFiles(ctx context.Context, series string) (bool, error) {
 	if j.To == "-" { // after a refusal, the rest of a pipeline would store an empty backup, and exit with 0
 		return true, nil
 	}
 	files, err := j.store.list(ctx, "", "")
-	if j.To != "" {
-		return slices.ContainsFunc(files, j.isPlainForerunner), nil // a single file needs no directory that can be listed
+	if err != nil && j.To == "" { // a single file needs no directory that can be listed
+		return false, err
+	}
+	if j.To != "" && slices.ContainsFunc(files, j.isPlainForerunner) {
+		return true, nil
 	}
 
-	plain := slices.DeleteFunc(files, File.IsEncrypted)
-	c := Catalog{Backups: parseBackups(plain), Changes: parseChanges(plain), pieces: parsePieces(plain)}.Of(ownerOf(series))
-	return len(c.Backups)+len(c.Changes)+len(c.pieces) > 0, err
+	c := Catalog{Backups: parseBackups(files), Changes: parseChanges(files), pieces: parsePieces(files)}.Of(ownerOf(series))
+	own := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.pieces))
+	hasPlain := slices.ContainsFunc(own, func(f File) bool { return !f.IsEncrypted() })
+	if hasPlain && j.To == "" {
+		return true, nil
+	}
+	if !hasPlain && len(own) > 0 { // its timer leaves them here, and encrypts them
+		return false, nil
+	}
+
+	server, err := j.compare(nil)
+	return server.Inherited, err
 }
 
 var digits = regexp.MustCompile(`\d+`)
@@ -89,8 +102,11 @@ func (j job) isPlainForerunner(f File) bool {
 	return len(start) > 0 && !IsAge(start)
 }
 
-// openBackup requests a full backup that this job may store.
-func (j job) openBackup(ctx context.Context) (Stream, error) {
+// openBackup requests a full backup that this job may store beside the existing files.
+func (j job) openBackup(ctx context.Context, existing []File) (Stream, error) {
+	if _, err := j.compare(existing); err != nil {
+		return Stream{}, err
+	}
 	stream, err := j.source.Open()
 	if err != nil {
 		return Stream{}, err

@@ -30,7 +30,7 @@ func (j job) copyBackup(destination io.Writer, stream Stream) (Result, int64, er
 }
 
 func (j job) saveToStdout(ctx context.Context) error {
-	stream, err := j.openBackup(ctx)
+	stream, err := j.openBackup(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,8 @@ func (j job) saveToFile(ctx context.Context) error {
 	}
 	defer file.discard()
 
-	stream, err := j.openBackup(ctx)
+	beside, _ := j.store.list(ctx, "", "") // a single file needs no directory that can be listed
+	stream, err := j.openBackup(ctx, beside)
 	if err != nil {
 		return err
 	}
@@ -140,11 +141,11 @@ func (j job) tryPutDated(ctx context.Context, ifGood Condition, expectedSize *in
 	began := j.Now()
 
 	// List the destination first, because the server would time out while this job waits for a bucket.
-	files, err := j.store.list(ctx, j.SeriesPrefix, "")
+	files, err := j.store.list(ctx, "", "")
 	if err != nil {
 		return savedBackup{}, err
 	}
-	stream, err := j.openBackup(ctx)
+	stream, err := j.openBackup(ctx, files)
 	if err != nil {
 		return savedBackup{}, err
 	}

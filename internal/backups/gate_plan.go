@@ -154,7 +154,8 @@ func (p *GatePlan) withBackupDir(ctx context.Context, c Catalog) Catalog {
 		return c
 	}
 
-	p.choice.Say("the restore also considers the copies of journals in %s", more)
+	p.choice.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
+		"remove the setting backup-dir", more)
 	c.Backups = slices.Concat(c.Backups, more.Backups)
 	slices.SortStableFunc(c.Backups, func(a, b Backup) int { return a.Time.Compare(b.Time) })
 	c.pieces = slices.Concat(c.pieces, more.pieces)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -25,6 +26,9 @@ type JournalSource struct {
 	File    *os.File
 	Origin  JournalOrigin
 	Country registry.Country // of the provider
+
+	// Compare is Source.Compare. It is nil while the gate is stopped.
+	Compare func(path string) (lastbackup.Comparison, error)
 
 	// Stopped means that the gate is not responding. A piece is then stored only if the journal has grown. Otherwise a
 	// forgotten timer would extend a dead timeline, which would overlap with its successor.
@@ -48,7 +52,7 @@ func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, e
 	if from.Whole { // it belongs to a full backup
 		retry = LongRetry
 	}
-	j, err := o.newJob(Source{}, retry)
+	j, err := o.newJob(Source{Compare: from.Compare}, retry)
 	if err != nil {
 		return "", err
 	}
@@ -61,6 +65,8 @@ func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, e
 	if err != nil {
 		return "", err
 	}
+	_, _ = j.compare(FilesOf(stored)) // a gate that is held or unavailable may still have new revocations
+
 	onlyGrowth := from.Stopped || from.Incomplete
 	if onlyGrowth && len(stored) == 0 {
 		return "", ErrUnknownJournal
@@ -144,8 +150,8 @@ func (j job) warnOfRollback(ctx context.Context, from JournalSource, stored []pi
 
 	if last := stored[len(stored)-1]; !last.end.isIn(from.File) {
 		j.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
-			"rolled back. If the database was too, revoked grants may work now: make a backup, stop the gate, and restore it "+
-			"with --replay %s", from.File.Name(), shellQuote(last.Path()))
+			"rolled back. If the database was too, revoked grants may work now: back up with --stale --to FILE, stop the gate, "+
+			"and restore it with --replay %s", from.File.Name(), shellQuote(last.Path()))
 	}
 	return nil
 }

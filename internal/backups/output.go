@@ -20,6 +20,9 @@ type Source struct {
 	// Report tells the server that a good backup is stored.
 	Report func() error
 
+	// Compare, unless nil, posts to a path that follows the server's backup route: lastbackup.ComparePath and its query.
+	Compare func(path string) (lastbackup.Comparison, error)
+
 	// SaveJournal is set only for a gate. It stores the revocation journal beside a dated backup, before anything expires.
 	SaveJournal func() error
 

@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/registry"
 )
 
-// This file is what a starting server learns from the names of its backups.
+// This file is what a server learns from the names of its backups.
 
 // startupWait is how long a server waits for that list, if it can start without it.
 const startupWait = 5 * time.Second
@@ -38,52 +39,86 @@ func HasBackupWithData(ctx context.Context, env Env, location, series string) bo
 	return slices.ContainsFunc(parseBackups(files), func(b Backup) bool { return b.Condition != Empty })
 }
 
-// LastIndexes returns the last Raft index of each of a timeline's files, by the name of the node that has made it.
-func LastIndexes(ctx context.Context, env Env, location, timeline string) (map[string][]uint64, error) {
-	files, err := listAtStartup(ctx, env, location, "")
-	byNode := map[string][]uint64{}
-	add := func(series, ofTimeline string, index uint64) {
-		if ofTimeline == timeline {
-			node := strings.TrimPrefix(series, ownerOf(series)+"-")
-			byNode[node] = append(byNode[node], index)
+// ListNames returns the names that begin with prefix, for a server that is starting. location may be empty.
+func ListNames(ctx context.Context, env Env, location, prefix string) (names []string, _ error) {
+	if location == "" {
+		return nil, nil
+	}
+
+	files, err := listAtStartup(ctx, env, location, prefix)
+	for _, f := range files {
+		names = append(names, f.Name)
+	}
+	return names, err
+}
+
+// ListLocalNames is ListNames for a check that contacts no bucket, and ignores errors.
+func ListLocalNames(env Env, location string) []string {
+	if s3.IsURL(location) {
+		return nil
+	}
+	names, _ := ListNames(context.Background(), env, location, "")
+	return names
+}
+
+func filesNamed(names ...string) (files []File) {
+	for _, name := range names {
+		files = append(files, File{Name: name})
+	}
+	return files
+}
+
+// IndexedFile is a registry's backup or change file.
+type IndexedFile struct {
+	Name, Node string
+	Last       uint64 // its last Raft index
+}
+
+// IndexedFiles returns a registry's files that are of the last run's timeline, and that runs does not excuse.
+func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
+	own := runs.Last().Timeline
+	add := func(f File, series, timeline string, made time.Time, index uint64) {
+		if own != "" && timeline == own && !runs.Excuses(made) {
+			found = append(found, IndexedFile{f.Name, strings.TrimPrefix(series, ownerOf(series)+"-"), index})
 		}
 	}
 
+	files := filesNamed(names...)
 	for _, b := range parseBackups(files) {
-		add(b.Series, b.Timeline, b.Index)
+		add(b.File, b.Series, b.Timeline, b.Time, b.Index)
 	}
 	for _, f := range parseChanges(files) {
-		add(f.Series, f.Timeline, f.Last)
+		add(f.File, f.Series, f.Timeline, f.Time, f.Last)
 	}
-	return byNode, err
+	return found
 }
 
-// StartingJournal is the journal of a gate that is starting.
-type StartingJournal struct {
-	File     io.ReaderAt
-	Origin   JournalOrigin
-	Accepted time.Time // the provider has accepted the loss of the pieces up to this time
-	Lacked   string    // what LaterPiece returned at an earlier start
-}
-
-// LaterPiece returns the name of a piece with entries that a gate's journal lacks, or "". It ignores other timelines, and the
-// pieces that are dated in the future. j.Lacked counts even if location is empty, cannot be listed, or has lost that piece.
-func LaterPiece(ctx context.Context, env Env, location string, j StartingJournal) (name string, err error) {
-	var files []File
-	if location != "" {
-		files, err = listAtStartup(ctx, env, location, "changes-journal-"+j.Origin.Journal+"-")
-	}
-	pieces := filterPieces(parsePieces(append(files, File{Name: j.Lacked})), func(p piece) bool {
-		return p.JournalOrigin == j.Origin && p.time.After(j.Accepted) && !lastbackup.InFuture(p.time, env.Now())
+// LaterPiece returns the name of a piece with entries that a gate's journal lacks, or "". It also considers runs.Lacked.
+// It ignores other timelines, and the pieces that runs excuses or that are dated in the future.
+func LaterPiece(names []string, journal io.ReaderAt, origin JournalOrigin, runs *lastbackup.Runs) string {
+	pieces := filterPieces(parsePieces(append(filesNamed(names...), File{Name: runs.Lacked()})), func(p piece) bool {
+		return p.JournalOrigin == origin && !runs.Excuses(p.time) && !lastbackup.InFuture(p.time, time.Now())
 	})
 
 	slices.Reverse(pieces)
 	for _, p := range slices.CompactFunc(pieces, func(a, b piece) bool { return a.end == b.end }) {
-		if !p.end.isIn(j.File) {
-			return p.Name, nil
+		if !p.end.isIn(journal) {
+			return p.Name
 		}
 	}
-	return "", err
+	return ""
+}
+
+// LaterBackup is LaterPiece for a connector. The position of its runs is the Unix time of the last backup that its store knows.
+func LaterBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
+	last := runs.Last()
+	for _, b := range slices.Backward(parseBackups(append(filesNamed(names...), File{Name: runs.Lacked()}))) {
+		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
+		if isLater && !runs.Excuses(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
+			return b, true
+		}
+	}
+	return Backup{}, false
 }
 
 // CheckNoRegistry returns nil only if the backup destination can be listed and has no registry's files.

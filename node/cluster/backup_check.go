@@ -13,9 +13,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -59,9 +62,22 @@ func WasBehindBackups(dir, timeline string) bool {
 	return later.Timeline == timeline && len(later.Found) > 0
 }
 
+// ForecastHold returns the error with which a node would be held at its next start, as far as its files show that without being
+// opened. dir is Config.Dir, and names are the backups that the node has no record of.
+func ForecastHold(dir, node string, names []string, runs *lastbackup.Runs) error {
+	last := runs.Last()
+	isLater := func(f backups.IndexedFile) bool { return f.Node == node && f.Last > last.Position }
+	if WasBehindBackups(dir, last.Timeline) || slices.ContainsFunc(backups.IndexedFiles(names, runs), isLater) {
+		return errBehindBackups
+	}
+	return nil
+}
+
 // backupCheck is the state of the check. The zero value has passed it.
 type backupCheck struct {
-	running chan struct{} // closed at the end; nil if this node makes no check
+	running chan struct{} // closed at the end; nil if this node makes no check at its start
+	wasSole bool          // the node was the only voter at its start
+	logEnd  uint64        // the index of the last entry that the node had at its start
 	behind  atomic.Bool
 
 	mu    sync.Mutex
@@ -70,13 +86,12 @@ type backupCheck struct {
 
 // err returns why the node may neither write nor sign, or nil.
 func (b *backupCheck) err() error {
-	if b.running == nil {
-		return nil
-	}
-	select {
-	case <-b.running:
-	default:
-		return errComparing
+	if b.running != nil {
+		select {
+		case <-b.running:
+		default:
+			return errComparing
+		}
 	}
 
 	if b.behind.Load() {
@@ -99,11 +114,11 @@ func (b *backupCheck) allowBackup() error {
 
 // needsBackupCheck reports whether a sole voter has backups to compare with, or remembers later ones.
 func (c *Cluster) needsBackupCheck() bool {
-	return c.cfg.BackedUp != nil || len(readLaterBackups(c.cfg.Dir).Found) > 0
+	return c.cfg.Runs != nil && (c.cfg.ListBackups != nil || len(readLaterBackups(c.cfg.Dir).Found) > 0)
 }
 
-// compareWithBackups runs the check. logEnd is the index of the last entry that the node had at its start.
-func (c *Cluster) compareWithBackups(logEnd uint64) {
+// compareAtStart runs the check on the files of Config.ListBackups.
+func (c *Cluster) compareAtStart() {
 	b := &c.backupCheck
 	defer close(b.running)
 
@@ -118,24 +133,43 @@ func (c *Cluster) compareWithBackups(logEnd uint64) {
 		return // a new timeline is about to begin
 	}
 
-	byNode := c.listBackedUp(timeline.ID)
+	c.cfg.Runs.Note(timeline.ID, b.logEnd)
+	c.compare(timeline, c.listBackups())
+}
 
+// CompareWithBackups runs the check on files that a backup command has found, and that this node has no record of.
+func (c *Cluster) CompareWithBackups(names []string) {
+	if c.backupCheck.allowBackup() != nil {
+		return
+	}
+
+	timeline, err := c.BackupHistory()
+	if err != nil || !startup.SoleVoter(c.raft.Members(), c.cfg.Name) {
+		c.cfg.Runs.Note("", c.raft.LastIndex())
+		return
+	}
+	c.cfg.Runs.Note(timeline.ID, c.raft.LastIndex())
+	c.compare(timeline, names)
+}
+
+// compare holds the node if one of the files goes past its data.
+func (c *Cluster) compare(timeline lastbackup.Timeline, names []string) {
+	b := &c.backupCheck
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.later = readLaterBackups(c.cfg.Dir)
 	if b.later.Timeline != timeline.ID {
 		b.later = laterBackups{Timeline: timeline.ID}
 	}
 
-	for node, indexes := range byNode {
-		end := logEnd
-		if node != c.cfg.Name { // a replica may have backed up entries of this run
+	for _, f := range backups.IndexedFiles(names, c.cfg.Runs) {
+		end := b.logEnd
+		if f.Node != c.cfg.Name || !b.wasSole { // a replica may have backed up entries of this run, or a leader sent older ones
 			end = max(end, c.raft.LastIndex())
 		}
-		for _, index := range indexes {
-			if index > end && !slices.Contains(b.later.Overruled, index) && !slices.Contains(b.later.Found, index) {
-				b.later.Found = append(b.later.Found, index)
-			}
+		if f.Last > end && !slices.Contains(b.later.Overruled, f.Last) && !slices.Contains(b.later.Found, f.Last) {
+			b.later.Found = append(b.later.Found, f.Last)
 		}
 	}
 	if len(b.later.Found) == 0 {
@@ -147,19 +181,19 @@ func (c *Cluster) compareWithBackups(logEnd uint64) {
 	_ = c.saveLaterBackups(b.later) // without the file, the next start goes by the backups alone
 }
 
-// listBackedUp calls Config.BackedUp, if there is one.
-func (c *Cluster) listBackedUp(timeline string) map[string][]uint64 {
-	if c.cfg.BackedUp == nil {
+// listBackups calls Config.ListBackups, if there is one.
+func (c *Cluster) listBackups() []string {
+	if c.cfg.ListBackups == nil {
 		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(c.life.Context(), backupCheckWait)
 	defer cancel()
-	byNode, err := c.cfg.BackedUp(ctx, timeline)
+	names, err := c.cfg.ListBackups(ctx)
 	if err != nil {
 		c.cfg.event(event.BackupsUnlisted, "this node cannot list its backups, so it would not notice a rollback of its disk", "error", err)
 	}
-	return byNode
+	return names
 }
 
 func (c *Cluster) saveLaterBackups(later laterBackups) error {
@@ -189,6 +223,7 @@ func (c *Cluster) overruleBackups() error {
 		return err
 	}
 	b.later = later
+	c.cfg.Runs.Accept(time.Now())
 	b.behind.Store(false)
 	return nil
 }

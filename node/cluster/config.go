@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -142,9 +143,12 @@ type Config struct {
 	// founds one only while that is true here, or at another founding member.
 	FoundingRequested func() bool
 
-	// BackedUp returns the last Raft index of each backup file of a timeline, by the name of its node. A sole voter calls it at its
-	// start, and stops writing if its data end earlier. It may be nil.
-	BackedUp func(ctx context.Context, timeline string) (map[string][]uint64, error)
+	// ListBackups returns the names of the backup files. A sole voter calls it at its start, and stops writing if its data end
+	// earlier. It may be nil.
+	ListBackups func(ctx context.Context) ([]string, error)
+
+	// Runs tells the files of a drill from those of a lost past. Without it, the node is not compared with its backups.
+	Runs *lastbackup.Runs
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is in progress may take longer.

@@ -163,9 +163,11 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
 	c.raft.Set(instance)
-	if logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), cfg.Name) && c.needsBackupCheck() {
+	c.backupCheck.logEnd = logEnd
+	c.backupCheck.wasSole = logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), cfg.Name)
+	if c.backupCheck.wasSole && c.needsBackupCheck() {
 		c.backupCheck.running = make(chan struct{})
-		life.Go(func() { c.compareWithBackups(logEnd) })
+		life.Go(c.compareAtStart)
 	}
 	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch answers the calls of other nodes
 

@@ -105,7 +105,7 @@ RequiresMountsFor=@DIR@
 [Service]
 Type=oneshot
 User=@SERVER@
-# The file can set these variables to further flags. They override the flags that ExecStart has.
+# The file can set these variables to further flags. They override the flags before them.
 Environment=OPTIONS= @OWN_OPTIONS@=
 EnvironmentFile=-/etc/dcann/backup.env
 ExecStart=/usr/bin/dcann @WORDS@backup --config /etc/dcann/@CONFIG@ --default-dir @DIR@ @FLAGS@ $OPTIONS $@OWN_OPTIONS@

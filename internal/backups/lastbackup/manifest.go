@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -70,6 +71,20 @@ func (m *Manifest) Text() ([]byte, error) {
 		return nil, nil
 	}
 	return text, err
+}
+
+// Unknown returns the names that the manifest lacks. It returns none if the manifest cannot be read.
+func (m *Manifest) Unknown(names []string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	text, err := m.Text()
+	if err != nil {
+		return nil
+	}
+
+	known := ParseManifest(text)
+	return slices.DeleteFunc(names, func(name string) bool { return known[name] != nil })
 }
 
 // Sizes has the recorded sizes of each name. Two destinations can get files of the same name.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -32,7 +33,7 @@ type Checker struct {
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
 	ReadOnly rows.ReadOnly
-	Held     error // if it is set, every access fails with it
+	Held     atomic.Pointer[error] // if it is set, every access fails with it
 
 	reads singleflight.Group // by grant: the read whose receipt is being signed
 }
@@ -48,8 +49,8 @@ type Access struct {
 // action checks only that the grant is valid. key is the key with which the client got its token.
 func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*Access, error) {
-	if ac.Held != nil {
-		return nil, ac.Held
+	if held := ac.Held.Load(); held != nil {
+		return nil, *held
 	}
 
 	a := new(Access)

@@ -63,6 +63,10 @@ var passedByUnits = map[string]string{
 }
 
 // lastWins reports whether a later value of a flag overrides an earlier one.
+// In a backup service, which alone passes --default-dir, that holds for every flag: a server's own variable overrides OPTIONS.
 func lastWins(c *cobra.Command, flag string) bool {
+	if c.Flags().Changed("default-dir") {
+		return true
+	}
 	return slices.Contains(strings.Fields(passedByUnits[c.Name()]), flag)
 }

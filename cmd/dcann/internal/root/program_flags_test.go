@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -85,6 +86,26 @@ func TestOptionsOverrideTheFlagsOfUnits(t *testing.T) {
 				t.Errorf("dcann %s: %v", name, err)
 			}
 		}
+	}
+}
+
+// A backup service passes OPTIONS, and then its server's own variable.
+func TestOneVariableOfBackupServiceOverridesTheOther(t *testing.T) {
+	t.Parallel()
+	commands := workingCommands()
+	for _, name := range []string{"backup", "gate backup", "connector backup"} {
+		c := commands[name]
+		c.InheritedFlags() // adds the shared flags to c.Flags
+		if err := c.Flags().Set("default-dir", "/var/backups"); err != nil {
+			t.Fatal(err)
+		}
+
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			s := &program.Session{Args: []string{"--" + f.Name + "=1", "--" + f.Name + "=0"}}
+			if err := cli.CheckFlags(s, c, c.Flags()); err != nil {
+				t.Errorf("dcann %s: %v", name, err)
+			}
+		})
 	}
 }
 

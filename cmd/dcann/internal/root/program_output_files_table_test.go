@@ -28,8 +28,7 @@ var directWriters = map[string]string{
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
 	"the program chooses the names": "apps/demo/ accreditation/desk/ server/registries.go apps/companycmd/fetch_once.go " +
 		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/verifycmd/watch_state.go commands/benchcmd/store.go " +
-		"commands/watchercmd/ready.go commands/operatorcmd/dir.go commands/zonecmd/zone.go server/first_start.go " +
-		"apps/gatecmd/admin_backup.go",
+		"commands/watchercmd/ready.go commands/operatorcmd/dir.go commands/zonecmd/zone.go server/first_start.go",
 	"it opens the console": "program/passphrase.go",
 }
 

@@ -22,6 +22,8 @@ import (
 // dataRules has, for one server, a test of each rule about stored data, or the reason why the rule does not apply.
 type dataRules struct {
 	BackupsAreEncrypted, NamedRestoreBringsChanges, RestoreRevivesNoSecret, RollbackIsNoticed, LossIsNoticed dataRule
+
+	TimerSurvivesUpgrade, DrillHoldsNothing, BackupNoticesRollback dataRule
 }
 
 type dataRule struct {
@@ -32,19 +34,24 @@ type dataRule struct {
 var (
 	encrypts      = dataRule{test: checkBackupsAreEncrypted}
 	noticesLoss   = dataRule{test: checkLossIsNoticed}
+	keepsTimer    = dataRule{test: checkTimerSurvivesUpgrade}
+	ignoresDrill  = dataRule{test: checkDrillHoldsNothing}
 	hasNoBackups  = dataRule{exempt: "it has no backups"}
 	onlyPublic    = dataRule{exempt: "it stores only what it can fetch again"}
-	withoutBackup = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss}
-	withoutData   = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
+	withoutBackup = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss,
+		hasNoBackups, hasNoBackups, hasNoBackups}
+	withoutData = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
 )
 
 var rulesByServer = map[string]dataRules{
 	"node": {encrypts, dataRule{test: checkNamedNodeRestore}, dataRule{exempt: "its keys are files, which no backup has"},
-		dataRule{test: checkNodeRollback}, dataRule{test: checkRebuiltNodeWaits}},
+		dataRule{test: checkNodeRollback}, dataRule{test: checkRebuiltNodeWaits},
+		keepsTimer, ignoresDrill, dataRule{test: checkBackupNoticesNodeRollback}},
 	"gate": {encrypts, dataRule{test: checkNamedGateRestore}, dataRule{test: checkGateSecretIsNew},
-		dataRule{test: checkGateRollback}, noticesLoss},
+		dataRule{test: checkGateRollback}, noticesLoss, keepsTimer, ignoresDrill, dataRule{test: checkBackupNoticesGateRollback}},
 	"connector": {encrypts, dataRule{exempt: "it has only full backups"}, dataRule{test: checkLoginKeysAreNew},
-		dataRule{exempt: "the names of its backups say nothing of their content"}, noticesLoss},
+		dataRule{test: checkConnectorRollback}, noticesLoss,
+		keepsTimer, ignoresDrill, dataRule{test: checkBackupNoticesConnectorRollback}},
 	"attestor": withoutBackup, "coalition": withoutBackup, "witness": withoutBackup, "auditor": withoutBackup,
 	"resolver": withoutData, "wallet": withoutData, "keeper": withoutData,
 }
@@ -71,16 +78,25 @@ func TestEachServerKeepsTheRulesOfStoredData(t *testing.T) {
 	}
 }
 
+var backupWords = map[string]string{"node": "backup", "gate": "gate backup", "connector": "connector backup"}
+
+func newRecipient(t *testing.T) string {
+	_, recipient, err := backups.NewKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return recipient
+}
+
 func checkBackupsAreEncrypted(t *testing.T, name string) {
 	c := newRealCountry(t)
 	s := c.server(name)
 	s.start()
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "backup-recipients is not set")
 
-	words := map[string]string{"node": "backup", "gate": "gate backup", "connector": "connector backup"}[name]
 	backUp := func(flags string) commandResult {
 		time.Sleep(time.Second)
-		return c.resultOf("%s --config %s %s", words, s.config, flags)
+		return c.resultOf("%s --config %s %s", backupWords[name], s.config, flags)
 	}
 	jobs := []string{"--min-free 0"}
 	if incremental, ok := map[string]string{"node": "--changes", "gate": "--journal"}[name]; ok {
@@ -89,9 +105,7 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	files := func() []string { return rogue.Must(filepath.Glob(s.backups + "/*")) }
 
 	// Encrypted files do not excuse a plain one.
-	_, recipient, err := backups.NewKey()
-	c.check(err)
-	backUp("--min-free 0 --recipient "+recipient).expect(program.ExitOK, ".age")
+	backUp("--min-free 0 --recipient "+newRecipient(t)).expect(program.ExitOK, ".age")
 	encrypted := files()
 	for _, flags := range append([]string{"--to " + s.backups + "/day-1.backup"}, jobs...) {
 		if r := backUp(flags).expect(program.ExitUsage, "nothing was written", "age-keygen", "none"); r.stdout != "" {
@@ -200,6 +214,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.addSetting("backup-recipients: none")
 	id := c.runLine("passport create --rotation ./owner.pem")
 	c.runLine("--retry 1m prove %s", id)
+	c.runLine("backup --config %s --min-free 0", s.config)
 	s.stop()
 	rollBack := snapshot(t, s.data)
 
@@ -216,7 +231,9 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.start("--backup-dir", c.file("unmounted"))
 	s.stop()
 
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
 	rollBack()
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, willHold)
 	files := rogue.Must(filepath.Glob(s.backups + "/*"))
 	for _, backupDir := range []string{s.backups, c.file("unmounted"), ""} { // the later starts remember the first
 		s.launch("--backup-dir=" + backupDir)
@@ -248,12 +265,14 @@ func checkNodeRollback(t *testing.T, _ string) {
 	c.runLine("--retry 1m prove %s", id)
 	c.runLine("backup --config %s --to ./overruled.backup", s.config)
 	s.stop()
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
 	s.start()
 	s.stop()
 
 	// Or accepts the loss, with a new log.
 	again()
 	c.runLine("cluster recover --yes --config %s --ignore-backups", s.config)
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
 	s.start()
 }
 
@@ -322,6 +341,20 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 		g.expectGate(program.ExitOK, "--accept-journal-copy", "restore", "--plan", backup)
 		g.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", backup)
 	}
+
+	// The disaster has taken the bucket too.
+	g.check(os.RemoveAll(g.file("data")))
+	credentials := g.writeFile("credentials", "[default]\naws_access_key_id = a\naws_secret_access_key = b\n")
+	settings := textOf(g.config)
+	gone := "s3://gone/gate, backup-region: x, backup-credentials: " + credentials + ", backup-endpoint: http://" + freeAddress(t)
+	writeText(t, g.config, strings.Replace(settings, g.dir, gone, 1))
+	began := time.Now()
+	g.expectGate(program.ExitOK, "backup-dir cannot be listed", "restore", g.dir)
+	if took := time.Since(began); took > time.Minute {
+		t.Errorf("the restore took %s: expected it to wait for backup-dir for at most 30 s", took)
+	}
+	writeText(t, g.config, settings)
+
 	g.start()
 	g.alice.expectShopRead(g.grant, grant.Revoked)
 }
@@ -350,7 +383,9 @@ func checkGateRollback(t *testing.T, _ string) {
 	g.start() // it has all that its backups have
 	g.stop(syscall.SIGTERM)
 
+	g.resultOf("config check %s", g.config).expect(program.ExitOK, "!"+willHold)
 	rollBack()
+	g.resultOf("config check %s", g.config).expect(program.ExitOK, willHold)
 	address := freeAddress(t)
 	g.ready.Load().HTTP = "http://" + address
 	var held backgroundCommand
@@ -376,6 +411,7 @@ func checkGateRollback(t *testing.T, _ string) {
 
 	g.start(strings.Fields(acceptLoss.FindString(held.Log()))...)
 	g.stop(syscall.SIGTERM)
+	g.resultOf("config check %s", g.config).expect(program.ExitOK, "!"+willHold)
 	g.start()
 	g.alice.expectShopRead(g.grant, "")
 	g.backUp("--min-free 0")

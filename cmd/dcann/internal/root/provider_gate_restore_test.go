@@ -246,7 +246,8 @@ func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
 			c.mustRevoke(c.mustDepositGrant())
 		}
 		copied := time.Now().Format(time.RFC3339)
-		f.backUpTo(dir, "revoked grants may work now", "--keep", "1")
+		f.expectGate(program.ExitRefused, "no backup was made", "backup", "--dir", dir, "--min-free", "0", "--keep", "1")
+		f.backUpTo(dir, "revoked grants may work now", "--journal")
 		f.stop(os.Interrupt)
 
 		f.expectGate(program.ExitOK, "all grants will be paused", "restore", "--plan", dir)

@@ -51,6 +51,13 @@ func (p *proved) Check(s *Settings) error {
 	return p.Role.Check(s)
 }
 
+func (p *proved) Forecast(s *Settings) []string {
+	if role, ok := p.Role.(Forecaster); ok {
+		return role.Forecast(s)
+	}
+	return nil
+}
+
 func (p *proved) Load(s *Settings) error {
 	if err := p.Role.Load(s); err != nil {
 		return program.Usage(err)

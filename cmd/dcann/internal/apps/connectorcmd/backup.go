@@ -30,8 +30,15 @@ const (
 const backupStallLimit = 2 * time.Minute
 
 // serveBackup answers at the operator's socket.
-func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
+func serveBackup(c connector.Config, check *rollbackCheck) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		if err := check.err(); err != nil {
+			service.NoteFailure(r, err)
+			server.Text(w, http.StatusConflict, "no backup was made: "+err.Error())
+			return
+		}
+		check.noteBackup(r.Context(), time.Now())
+
 		deadlines := http.NewResponseController(w)
 		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // it may take long
 
@@ -48,8 +55,12 @@ func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
 }
 
 // serveBackupDone takes the report that a backup is verified and stored.
-func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
-	return server.Answer(func(*http.Request) (struct{}, error) { return struct{}{}, last.Set(time.Now()) })
+func serveBackupDone(last *lastbackup.Record, check *rollbackCheck) http.HandlerFunc {
+	return server.Answer(func(r *http.Request) (struct{}, error) {
+		now := time.Now()
+		check.noteBackup(r.Context(), now) // the backup's name may have a later second than its request
+		return struct{}{}, last.Set(now)
+	})
 }
 
 func newBackupCommand(a *program.Session) *cobra.Command {
@@ -72,7 +83,11 @@ customer data, your signing key, the login keys or your settings.`,
 		output.SeriesPrefix = "connector-"
 
 		source := backups.Source{
-			Open:   func() (backups.Stream, error) { return openBackup(ctx, o) },
+			Open: func() (backups.Stream, error) { return openBackup(ctx, o) },
+			Compare: func(path string) (result lastbackup.Comparison, _ error) {
+				err := o.Call(ctx, pathBackup+path, &result)
+				return result, err
+			},
 			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		}
 		return output.Run(ctx, func() error { return output.SaveAndPrint(ctx, a, source) }, nil)

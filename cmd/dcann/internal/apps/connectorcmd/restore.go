@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
@@ -107,6 +108,7 @@ func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (n
 		return none, err
 	}
 
+	lastbackup.EndTimeline(s.Service.Data)
 	announceContacts(ctx, s, rows)
 	return restored, nil
 }

@@ -1,6 +1,7 @@
 package connectorcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -18,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
@@ -65,11 +67,17 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 
 	env.Metrics.MustRegister(metrics(c))
 	lastBackup := env.OpenLastBackup()
+	check := newRollbackCheck(ctx, env, config.Rows, lastBackup, r.acceptLoss)
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathBackup, serveBackup(config, lastBackup))
-	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup))
+	admin.Handle("POST "+pathBackup, serveBackup(config, check))
+	admin.Handle("POST "+pathBackup+lastbackup.ComparePath, server.Answer(check.serveCompare))
+	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
-	return &server.Parts{Public: c.Public, Admin: admin, Ready: c.Ready,
+	return &server.Parts{Public: check.guard(c.Public), Admin: admin,
+		Ready: func() ([]string, error) {
+			warnings, err := c.Ready()
+			return warnings, cmp.Or(err, check.err())
+		},
 		Describe: func(ready *server.Readiness) {
 			ready.Issuer = config.URL
 			ready.API = "http://" + listener.Addr().String()
@@ -80,11 +88,12 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 				c.Run(ctx)
 				return nil
 			})
-			all.Go(func() error { return serveAPI(ctx, env, listener, countRequests(env.Metrics, c.API)) })
+			all.Go(func() error { return serveAPI(ctx, env, listener, countRequests(env.Metrics, check.guard(c.API))) })
 			return all.Wait()
 		},
 		Close: func() error {
 			c.Close()
+			check.runs.Close()
 			config.ReadResolver.Close()
 			return config.Rows.Close()
 		}}, nil

@@ -32,6 +32,7 @@ type role struct {
 	settings   connector.Settings // complete after Load
 	api, store string
 	private    bool
+	acceptLoss time.Time
 
 	defaults, scopes, applications, wallets, offers process.Tree
 }
@@ -51,6 +52,8 @@ func (r *role) Add(s *server.Settings) {
 	f.Uint64Var(&c.Epoch, "epoch", 1, "the company's epoch; after a sale, sign-ins fail until the new owner raises it")
 	f.DurationVar(&c.Poll, "poll", news.DefaultPoll, "how often to poll each vault, in case a notification is lost: 1s to 24h")
 	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
+	f.TimeVar(&r.acceptLoss, "accept-loss", time.Time{}, []string{time.RFC3339},
+		"serve although the backups up to this `time` are later than the store; the connector's error gives the value")
 	f.Var(&r.scopes, "scopes", "what each scope requests, by scope name: months, and the flags of dcann request")
 	f.Var(&r.defaults, "scope-defaults", "default settings for all scopes, such as purpose and life")
 	f.Var(&r.applications, "applications",

@@ -2,37 +2,39 @@ package gatecmd
 
 import (
 	"context"
+	"encoding/json/v2"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
 	"os"
-	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
-	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// lackedPieceFile, in the data directory, has the name of a piece that was found to be ahead of the journal. A later start may
-// not see that piece.
-const lackedPieceFile = "later-backups"
+const behindCopies = "the journal lacks entries that its backups have, so companies and backups are refused. " +
+	`Unless those are a drill's or forged, stop the gate, and run "dcann gate restore" into an empty store. ` +
+	`If the gate has later files than its last backup, first run "dcann gate backup --stale --to FILE", and restore that file`
 
 // backupServer is the running gate's side of dcann gate backup.
 type backupServer struct {
 	gate     *gate.Gate
 	provider registry.ID
 	journal  string // its ID
+	path     string // of the journal
 	origin   originFile
 	log      *slog.Logger
-	hasFiles bool  // they are not at an upstream
-	behind   error // why the gate makes no backup, if the copies of its journal are ahead of it
+	hasFiles bool // they are not at an upstream
+	runs     *lastbackup.Runs
 
 	lastBackup, lastJournal *lastbackup.Record
 }
@@ -40,60 +42,93 @@ type backupServer struct {
 // newBackupServer also registers the metrics of backups.
 func (r *role) newBackupServer(ctx context.Context, env *server.Env, g *gate.Gate) *backupServer {
 	b := &backupServer{gate: g, provider: env.Signer.ID, hasFiles: r.stores.upstream == "",
+		path: r.revocationsPath(env.Settings), runs: lastbackup.OpenRuns(env.Service.Data),
 		origin: originBeside(r.revocationsPath(env.Settings)), log: env.Log,
 		lastBackup: env.OpenLastBackup(), lastJournal: lastbackup.OpenJournal(env.Service.Data)}
 	options := prometheus.GaugeOpts{Name: lastbackup.JournalMetric, Help: lastbackup.JournalHelp}
 	env.Metrics.MustRegister(prometheus.NewGaugeFunc(options, b.lastJournal.Seconds))
 
 	var err error
-	b.journal, err = backups.ReadJournalID(r.revocationsPath(env.Settings))
-	var origin backups.JournalOrigin
+	b.journal, err = backups.ReadJournalID(b.path)
 	if err == nil {
-		origin, err = b.recordOrigin(ctx)
+		_, err = b.recordOrigin(ctx)
 	}
 	if err != nil {
 		b.origin.remove()
 		env.Log.Warn("the journal cannot be backed up", "error", err)
-	} else if err := b.compareWithBackups(ctx, env, r.revocationsPath(env.Settings), origin); err != nil {
+		return b
+	}
+
+	names, listErr := backups.ListNames(ctx, env.BackupEnv(), env.Backups.Dir, "changes-journal-"+b.journal+"-")
+	if err := errors.Join(listErr, b.compare(ctx, names)); err != nil {
 		env.Log.Warn("the journal was not compared with its copies, so the gate would not notice a rollback of its disks", "error", err)
 	}
 	return b
 }
 
-// compareWithBackups holds the grants and the backups if backup-dir has entries that the journal lacks. The gate cannot notice by
+// compare holds the grants and the backups if one of these files has entries that the journal lacks. The gate cannot notice by
 // itself that its store and its journal were rolled back together.
-func (b *backupServer) compareWithBackups(ctx context.Context, env *server.Env, path string, origin backups.JournalOrigin) error {
+func (b *backupServer) compare(ctx context.Context, names []string) error {
+	origin, err := b.recordOrigin(ctx)
+	if err != nil {
+		return err
+	}
 	accepted, err := b.gate.AcceptedJournalLoss(ctx)
 	if err != nil {
 		return err
 	}
-	journal, err := os.Open(path)
+	journal, err := os.Open(b.path)
 	if err != nil {
 		return err
 	}
 	defer journal.Close()
-
-	memory := filepath.Join(env.Service.Data, lackedPieceFile)
-	lacked, _ := os.ReadFile(memory) // there is usually none
-	later, err := backups.LaterPiece(ctx, env.BackupEnv(), env.Backups.Dir,
-		backups.StartingJournal{File: journal, Origin: origin, Accepted: accepted, Lacked: string(lacked)})
-	if later == "" {
+	info, err := journal.Stat()
+	if err != nil {
 		return err
 	}
 
-	b.behind = b.gate.HoldGrants("the journal lacks entries that its copy in backup-dir has, so companies and backups are refused. " +
-		`Unless that copy is a drill's or forged, stop the gate, and run "dcann gate restore" into an empty store. ` +
-		`If the gate has later files than its last backup, first run "dcann gate backup --stale --to FILE", and restore that file`)
-	env.Log.Error("the gate may have been rolled back", "copy", later, "error", b.behind)
-	_ = vfsutil.Replace(memory, []byte(later), 0o600) // without the file, the next start goes by the backups alone
+	b.runs.Note(origin.Timeline, uint64(info.Size()))
+	b.runs.Accept(accepted)
+	if later := backups.LaterPiece(names, journal, origin, b.runs); later != "" && b.gate.Held() == nil {
+		b.gate.HoldGrants(behindCopies)
+		b.runs.SetLacked(later)
+		b.log.Error("the gate may have been rolled back", "copy", later, "error", b.gate.Held())
+	}
 	return nil
+}
+
+func (b *backupServer) serveCompare(w http.ResponseWriter, r *http.Request) {
+	answer(w, r, func(ctx context.Context, _ call, out io.Writer) error {
+		if err := b.compare(ctx, r.URL.Query()["file"]); err != nil {
+			b.log.Warn("the journal was not compared with its copies", "error", err)
+		}
+		return json.MarshalWrite(out, b.runs.Comparison())
+	})
+}
+
+// forecastHold is compare for a gate whose store is not open.
+func (r *role) forecastHold(s *server.Settings) []string {
+	journal, err := os.Open(r.revocationsPath(s))
+	if err != nil {
+		return nil
+	}
+	defer journal.Close()
+
+	runs := lastbackup.OpenRuns(s.Service.Data)
+	origin := originBeside(journal.Name()).read()
+	names := backups.ListLocalNames(s.BackupEnv(), s.Backups.Dir)
+	wasRestored := !runs.Last().To.IsZero() && runs.Last().Timeline != origin.Timeline
+	if wasRestored || !r.acceptLoss.at.IsZero() || backups.LaterPiece(names, journal, origin, runs) == "" {
+		return nil
+	}
+	return []string{process.WillHold + behindCopies}
 }
 
 // serveBackup sends a backup, and says which store it is of.
 func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 	answer(w, r, func(ctx context.Context, c call, out io.Writer) error {
-		if b.behind != nil && !c.Stale {
-			return grant.Errorf(vault.Conflict, "no backup was made: %v", b.behind)
+		if held := b.gate.Held(); held != nil && !c.Stale {
+			return grant.Errorf(vault.Conflict, "no backup was made: %v", held)
 		}
 
 		id, err := b.gate.History(ctx)

@@ -104,6 +104,7 @@ func (o *backupOptions) runBackup(ctx context.Context) error {
 	var result backups.Result
 	err := o.output.SaveAndPrint(ctx, o.gate.Session, backups.Source{
 		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, request, &result) },
+		Compare:     o.gate.comparer(ctx),
 		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, new(call)) },
 		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
 	})
@@ -116,6 +117,14 @@ func (o *backupOptions) runBackup(ctx context.Context) error {
 			"and keep your earlier backups too, since they may have intact copies")
 	}
 	return nil
+}
+
+// comparer returns backups.Source.Compare.
+func (o *operator) comparer(ctx context.Context) func(string) (lastbackup.Comparison, error) {
+	return func(path string) (result lastbackup.Comparison, _ error) {
+		err := o.call(ctx, pathBackup+path, call{}, &result)
+		return result, err
+	}
 }
 
 // openBackup asks the gate for a backup. The stream's Copy also sets result.

@@ -45,7 +45,7 @@ func (r *role) lacksJournal(s *server.Settings) bool {
 // run from one that was just restored.
 func (r *role) Forecast(s *server.Settings) []string {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
-		return nil
+		return r.forecastHold(s)
 	}
 	return []string{"the revocation journal " + r.revocationsPath(s) + " does not exist, so the gate will refuse to start " +
 		"unless its store was just restored: mount the journal's disk, or correct the setting revocations. " +

@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -132,6 +133,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	if err != nil {
 		return program.ConfigError(backup.Cause(err))
 	}
+
+	lastbackup.EndTimeline(data)
 
 	// If the restored gate's first file had the date of the old gate's last, their timelines would seem to have run side by side.
 	o.WaitUntil(ctx, nextSecond)

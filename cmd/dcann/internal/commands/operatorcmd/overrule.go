@@ -27,7 +27,7 @@ Run the command on a voter. The registry then ignores that witness's unproven cl
 witness cosigns the log again. You cannot overrule a witness that presents a conflicting checkpoint
 signed with the log's own key.
 
-A registry's only voter also stops if backup-dir has later writes than its data. If those files are
+A registry's only voter also stops if its backups have later writes than its data. If those files are
 a drill's or forged, give the word "backups" as WITNESS.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:        cli.Exactly("WITNESS"),

@@ -1,12 +1,15 @@
 package servecmd
 
 import (
-	"github.com/spf13/pflag"
 	"os"
 
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 )
 
@@ -30,9 +33,17 @@ func Node() process.Kind {
 				c.CheckpointKey = "" // or it is reported twice
 			}
 			return append(c.CheckFiles(), key, s.CheckLog(), s.Backups.Check(), s.Backups.Forecast(c.RegistryCountry()),
-				forecastFounding(c), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
+				forecastFounding(c), forecastHold(a, c, s.Backups), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}
+}
+
+// forecastHold returns a warning for a sole voter that is behind its backups.
+func forecastHold(a *program.Session, c node.Config, settings process.BackupSettings) error {
+	if err := node.ForecastHold(c, backups.ListLocalNames(backupflags.Env(a, settings), settings.Dir)); err != nil {
+		return process.Warning(process.WillHold + err.Error())
+	}
+	return nil
 }
 
 // forecastFounding returns a warning for an empty node that will wait for its operator, although no setting says so.

@@ -74,8 +74,8 @@ dropped, and their number is logged.`,
 		}
 		if s.Backups.Dir != "" {
 			config.CheckFounding = func(ctx context.Context) error { return checkFounding(ctx, a, s.Backups) }
-			config.BackedUp = func(ctx context.Context, timeline string) (map[string][]uint64, error) {
-				return backups.LastIndexes(ctx, backupflags.Env(a, s.Backups), s.Backups.Dir, timeline)
+			config.ListBackups = func(ctx context.Context) ([]string, error) {
+				return backups.ListNames(ctx, backupflags.Env(a, s.Backups), s.Backups.Dir, "")
 			}
 		}
 		config.MarkDir, _, _ = strings.Cut(a.Env["STATE_DIRECTORY"], ":")

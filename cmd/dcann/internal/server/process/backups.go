@@ -90,6 +90,9 @@ func (b BackupSettings) ServerOptions() s3.Options {
 	return o
 }
 
+// WillHold begins the warning for a server that is behind its backups.
+const WillHold = "the server will be held at its next start: "
+
 // Forecast returns a Warning if the backups of a server in this country will fail, or nil. That is no error, because the timers
 // may have further flags.
 func (b BackupSettings) Forecast(country registry.Country) error {

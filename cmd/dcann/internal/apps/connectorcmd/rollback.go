@@ -1,0 +1,114 @@
+package connectorcmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+)
+
+// rollbackCheck holds a connector whose store is older than its own backups. Such a store may have deleted customers, and login
+// keys that were replaced after a leak.
+type rollbackCheck struct {
+	env  *server.Env
+	rows storage.Rows
+	runs *lastbackup.Runs
+	held atomic.Pointer[error]
+}
+
+// newRollbackCheck compares the store with backup-dir. accepted is the setting accept-loss.
+func newRollbackCheck(ctx context.Context, env *server.Env, rows storage.Rows, last *lastbackup.Record,
+	accepted time.Time) *rollbackCheck {
+	c := &rollbackCheck{env: env, rows: rows, runs: lastbackup.OpenRuns(env.Service.Data)}
+
+	// The store does not know the backups that an earlier release has made, as before an upgrade or during a downgrade.
+	if end := c.runs.Last().To; end.IsZero() || int64(last.Seconds()) > end.Unix() {
+		accepted = time.Now()
+	}
+	c.noteBackup(ctx, accepted)
+
+	names, err := backups.ListNames(ctx, env.BackupEnv(), env.Backups.Dir, "connector-")
+	if err != nil {
+		env.Log.Warn("the backups cannot be listed, so the connector would not notice a rollback of its store", "error", err)
+	}
+	c.compare(ctx, names)
+	return c
+}
+
+// noteBackup records that the store has all that its backups up to t have.
+func (c *rollbackCheck) noteBackup(ctx context.Context, t time.Time) {
+	timeline, backedUp, err := connector.NoteBackup(ctx, c.rows, t)
+	if err != nil {
+		c.env.Log.Warn("the store has not recorded its last backup, so the next start may ask for --accept-loss", "error", err)
+		return
+	}
+	c.runs.Note(timeline.ID, uint64(max(0, backedUp.Unix())))
+}
+
+// compare holds the connector if one of these backups is later than the store.
+func (c *rollbackCheck) compare(ctx context.Context, names []string) {
+	c.noteBackup(ctx, time.Time{}) // another connector on the store may have made one
+	later, found := backups.LaterBackup(names, c.runs)
+	if !found {
+		return
+	}
+
+	err := errBehind(later)
+	if c.held.Swap(&err) == nil {
+		c.runs.SetLacked(later.Name)
+		c.env.Log.Error("the connector may have been rolled back", "backup", later.Name, "error", err)
+	}
+}
+
+func errBehind(later backups.Backup) error {
+	return fmt.Errorf("a backup is later than the connector's store, so it serves and backs up nothing. "+
+		"If the store was rolled back, stop the connector, and run dcann connector restore into an empty store. "+
+		"If that backup is a drill's or forged, or to lose its changes, start with --accept-loss %s",
+		later.Time.Format(time.RFC3339))
+}
+
+// err returns why the connector is held, or nil.
+func (c *rollbackCheck) err() error {
+	if held := c.held.Load(); held != nil {
+		return *held
+	}
+	return nil
+}
+
+// guard responds with 503 while the connector is held.
+func (c *rollbackCheck) guard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c.err() != nil {
+			server.Text(w, http.StatusServiceUnavailable, "this connector may have lost data, and waits for its operator")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (c *rollbackCheck) serveCompare(r *http.Request) (lastbackup.Comparison, error) {
+	c.compare(r.Context(), r.URL.Query()["file"])
+	return c.runs.Comparison(), nil
+}
+
+// Forecast looks for a later backup without opening the store, which a running connector has locked.
+func (r *role) Forecast(s *server.Settings) []string {
+	var names []string
+	if r.store == "" { // a shared store may be further than this connector has seen
+		names = backups.ListLocalNames(s.BackupEnv(), s.Backups.Dir)
+	}
+
+	later, found := backups.LaterBackup(names, lastbackup.OpenRuns(s.Service.Data))
+	if !found || !later.Time.After(r.acceptLoss) {
+		return nil
+	}
+	return []string{process.WillHold + errBehind(later).Error()}
+}

@@ -1,0 +1,66 @@
+package lastbackup
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestRunsExcuseOnlyWhatWasMadeWhileTheDataRan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		data := t.TempDir()
+		later := func() time.Time {
+			time.Sleep(time.Minute)
+			defer time.Sleep(time.Minute)
+			return time.Now()
+		}
+
+		before := later()
+		first := OpenRuns(data)
+		first.Note("timeline", 10)
+		during := later()
+		first.Close()
+		stopped := later()
+
+		second := OpenRuns(data)
+		second.Note("timeline", 10)
+		present := later()
+		expect := func(want bool, times map[string]time.Time) {
+			t.Helper()
+			for name, made := range times {
+				if got := second.Excuses(made); got != want {
+					t.Errorf("Excuses(%s) = %v, want %v", name, got, want)
+				}
+			}
+		}
+		expect(true, map[string]time.Time{"the first run": during, "this run": present})
+		expect(false, map[string]time.Time{"before": before, "between the runs": stopped, "the future": present.Add(time.Hour)})
+
+		// The store is rolled back under the running server, and the record is not.
+		second.Note("timeline", 9)
+		expect(false, map[string]time.Time{"the first run": during, "this run": present})
+
+		second.Accept(stopped)
+		second = OpenRuns(data)
+		expect(true, map[string]time.Time{"before": before, "between the runs": stopped})
+	})
+}
+
+func TestRunsRememberBackupsOfEarlierRelease(t *testing.T) {
+	for _, inherited := range []bool{false, true} {
+		data := t.TempDir()
+		made := time.Now().Add(-time.Hour).Truncate(time.Second)
+		if !inherited {
+			OpenRuns(data).Note("timeline", 1) // this release compares before each backup
+		}
+		if err := OpenJournal(data).Set(made); err != nil {
+			t.Fatal(err)
+		}
+
+		OpenRuns(data).Note("timeline", 1)
+		runs := OpenRuns(data)
+		if runs.Comparison().Inherited != inherited || runs.Excuses(made) != inherited || runs.Excuses(made.Add(time.Second)) {
+			t.Errorf("inherited is %v, but the record is %+v", inherited, runs.stored)
+		}
+	}
+}
