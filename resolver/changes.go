@@ -84,7 +84,7 @@ func (f *followed) mark() logMark {
 	if f.table == nil {
 		return logMark{}
 	}
-	return logMark{identityOf(f.proof.Origin, f.reg.trustVersion()), f.proof.Size, f.proof.AsOf.Millis()}
+	return logMark{identityOf(f.proof.Origin, f.reg), f.proof.Size, f.proof.AsOf.Millis()}
 }
 
 // place says what a follower knows of the leaves after a caller's mark.
@@ -136,7 +136,7 @@ func (c *Cursor) withWatch(a *answer, reg Registry) *answer {
 	if c == nil || c.precedes(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
 		return a
 	}
-	if c.marks[a.country].Log != identityOf(a.Proof.Origin, reg.trustVersion()) {
+	if c.marks[a.country].Log != identityOf(a.Proof.Origin, reg) {
 		return a
 	}
 

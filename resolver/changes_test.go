@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
@@ -111,6 +112,28 @@ func TestLaggingResolverWaitsForCursor(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The resolvers behind one load balancer may have their own copies of a trust file, each with its nearest node.
+func TestCursorDependsOnlyOnKeysOfTrustFile(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		_, cursor := d.changes(Cursor{})
+		d.trustFile = "# the second site\nquorum  none\n\nlog " + d.Key() + " http://node\n"
+		d.restart()
+		d.skip(time.Second)
+		if got, _ := d.changes(cursor); got.Recheck != nil || len(got.AsOf) != 1 || d.watchOfAlice(cursor) == nil {
+			d.Errorf("with the same keys: got %+v, want a time, tokens and no recheck", got)
+		}
+
+		same := d.trustFile
+		for _, line := range []string{"log " + rogue.NewIn("xa").Key(), proof.SuccessorLine(d.Origin+"/2", d.Accreditation()[0])} {
+			d.trustFile = same + line
+			d.restart()
+			if got, _ := d.changes(cursor); len(got.Recheck) != 1 {
+				d.Errorf("with the line %q: got %+v, want a recheck", line, got)
+			}
+		}
+	})
 }
 
 func TestOmittedLeafNeverAdvancesChanges(t *testing.T) {

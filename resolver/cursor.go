@@ -28,8 +28,10 @@ type logMark struct {
 // logIdentity stands for a log, and the keys and root zone that verify it. If it differs, any answer may differ.
 type logIdentity [8]byte
 
-func identityOf(origin string, trusted trustVersion) logIdentity {
-	sum := sha256.Sum256(fmt.Appendf(trusted.signers[:], "%s\n%s", trusted.zone.Text(), origin))
+// identityOf ignores the comments and addresses in a trust file, in which the resolvers behind one load balancer may differ.
+func identityOf(origin string, reg Registry) logIdentity {
+	keys := reg.Signers.KeysSum()
+	sum := sha256.Sum256(fmt.Appendf(keys[:], "%s\n%s", reg.trustVersion().zone.Text(), origin))
 	return logIdentity(sum[:])
 }
 

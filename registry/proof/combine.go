@@ -14,6 +14,7 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both.witnesses = slices.Clone(t.witnesses)
 	both.groups = maps.Clone(t.groups)
 	both.sum = sha256.Sum256(slices.Concat(t.sum[:], other.sum[:]))
+	both.keysSum = sha256.Sum256(slices.Concat(t.keysSum[:], other.keysSum[:]))
 
 	// A name in a file has no space, so these names are free.
 	renamed := map[string]string{none: none}

@@ -47,6 +47,30 @@ func (t *Trust) LogKeys() (keys []string) {
 // Sum returns the SHA-256 of the file. What was verified under one file need not hold under another.
 func (t *Trust) Sum() [sha256.Size]byte { return t.sum }
 
+// KeysSum is like Sum, but is the same for files that differ only in comments, spaces, URLs and the order of their lines.
+func (t *Trust) KeysSum() [sha256.Size]byte { return t.keysSum }
+
+func sumOfKeys(text string) [sha256.Size]byte {
+	var lines []string
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		switch {
+		case len(words) == 0:
+			continue
+		case words[0] == "log":
+			words = words[:min(len(words), 2)]
+		case words[0] == "witness":
+			words = words[:min(len(words), 3)]
+		case words[0][0] == '#' && words[0] != successorWord && words[0] != formerLogWord:
+			continue
+		}
+		lines = append(lines, strings.Join(words, " "))
+	}
+
+	slices.Sort(lines)
+	return sha256.Sum256([]byte(strings.Join(lines, "\n")))
+}
+
 // Names reports whether the file names a log with this origin.
 func (t *Trust) Names(origin string) bool { return t.logs[origin] != nil }
 

@@ -26,6 +26,7 @@ type Trust struct {
 	groups    map[string]group
 	quorum    string            // name of a witness or group; "none" if no cosignature is needed
 	sum       [sha256.Size]byte // of the file
+	keysSum   [sha256.Size]byte // see KeysSum
 
 	firstQuorum string // in a result of WithWitnessesOf, the quorum of IsFirstQuorum; otherwise empty
 
@@ -68,7 +69,7 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 
 	p := trustParser{
 		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}, sum: sha256.Sum256(text),
-			successors: map[successor]uint64{}},
+			keysSum: sumOfKeys(string(text)), successors: map[successor]uint64{}},
 		used: map[string]bool{}, keys: map[string]string{}, anyLog: anyLog,
 	}
 	for i, line := range strings.Split(string(text), "\n") {
