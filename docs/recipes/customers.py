@@ -14,14 +14,17 @@ from urllib.request import Request, urlopen
 RESOLVER = os.environ["RESOLVER"].rstrip("/")
 RATE = float(os.environ.get("RATE", 50))  # lookups a second: half of the resolver's --misses-per-second
 BURST = 100 * RATE
+RESERVE = 20 * RATE  # the part of the burst that is only for customers whose own token has changed
 BATCH = 200  # small, because the feed is not read during a batch
 DAY = 86400
+NO_TOKENS = "the result is stale or incomplete, or the resolver does not follow the country of the passport or of a provider"
 
 db = sqlite3.connect("customers.db", timeout=60)
 db.executescript("""
     PRAGMA journal_mode = WAL;
     CREATE TABLE IF NOT EXISTS customers (
-        id TEXT PRIMARY KEY, record TEXT,
+        id TEXT PRIMARY KEY NOT NULL, record TEXT,
+        problem TEXT,  -- why the last lookup has left the row unusable
         clean INTEGER DEFAULT 0,  -- the feed has shown no change since the record was looked up
         due REAL DEFAULT 0, urgent INTEGER DEFAULT 0, failures INTEGER DEFAULT 0);
     CREATE INDEX IF NOT EXISTS queue ON customers (urgent, due);
@@ -62,7 +65,8 @@ def read_changes(wait: bool) -> tuple[str, bool]:
     return feed["cursor"], feed["more"]
 
 
-def due_rows(urgent: bool, limit: int, at: float) -> list[str]:
+def due_rows(urgent: bool, allowed: float, at: float) -> list[str]:
+    limit = max(0, min(int(allowed), BATCH))
     rows = db.execute("SELECT id FROM customers WHERE urgent = ? AND due <= ? ORDER BY due LIMIT ?", (urgent, at, limit))
     return [id for (id,) in rows]
 
@@ -73,11 +77,12 @@ def look_up(ids: list[str], cursor: str) -> None:
     with db:
         for id, line in zip(ids, lines, strict=True):
             if "watch" not in line:  # try again after 1 s, 2 s, 4 s and so on, and at least hourly
-                db.execute("""UPDATE customers SET clean = 0, due = ? + min(1 << min(failures, 12), 3600),
-                    failures = failures + 1, urgent = urgent AND failures < 3 WHERE id = ?""", (time.time(), id))
+                problem = line.get("problem", {}).get("detail", NO_TOKENS)
+                db.execute("""UPDATE customers SET problem = ?, clean = 0, due = ? + min(1 << min(failures, 12), 3600),
+                    failures = failures + 1, urgent = urgent AND failures < 3 WHERE id = ?""", (problem, time.time(), id))
                 continue
-            db.execute("UPDATE customers SET record = ?, clean = 1, due = ?, urgent = 0, failures = 0 WHERE id = ?",
-                       (json.dumps(line["record"]), time.time() + DAY, id))
+            db.execute("""UPDATE customers SET record = ?, problem = NULL, clean = 1, due = ?, urgent = 0, failures = 0
+                WHERE id = ?""", (json.dumps(line["record"]), time.time() + DAY, id))
             db.execute("DELETE FROM watch WHERE id = ?", (id,))
             db.executemany("INSERT INTO watch SELECT ?, id FROM customers WHERE id = ?", [(t, id) for t in line["watch"]])
 
@@ -90,8 +95,8 @@ while True:
 
         now = time.monotonic()
         allowance, allowed_at = min(allowance + (now - allowed_at) * RATE, BURST), now
-        ids = due_rows(True, BATCH, time.time()) or due_rows(False, min(int(allowance), BATCH), time.time())
-        allowance = max(allowance - len(ids), 0)
+        ids = due_rows(True, allowance, time.time()) or due_rows(False, allowance - RESERVE, time.time())
+        allowance -= len(ids)
         if ids:
             look_up(ids, cursor)
         if len(ids) < BATCH and not more:
@@ -101,6 +106,6 @@ while True:
         if error.code < 500 and error.code != 429:
             sys.exit(1)
         time.sleep(int(error.headers.get("Retry-After", 1)))
-    except (OSError, HTTPException) as error:
+    except (OSError, HTTPException, json.JSONDecodeError) as error:
         print(f"the resolver cannot be reached: {error}", file=sys.stderr)
         time.sleep(1)
