@@ -211,7 +211,7 @@ tools_of() {
       ;;
     distance)
       need_networks
-      [ "$form" = short ] || need wrk=wrk
+      [ "$form" = short ] || need wrk=wrk python3=python3
       ;;
     chaos | countries | macos) need_networks ;;
     platforms)

@@ -159,7 +159,7 @@ func (c *Country) KeepBusy(perSecond int) (stop func()) {
 		for {
 			select {
 			case <-ticks:
-				c.world.work.Go(func() { c.newPerson(c.Vault) })
+				c.world.work.Go(func() { c.newPerson(c.Vault, 1) })
 			case <-stopped:
 				return
 			case <-c.world.ctx.Done():

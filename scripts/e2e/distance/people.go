@@ -66,7 +66,7 @@ func (c *Country) writeFlags() string {
 	return fmt.Sprintf("--registry %s --retry %s --proof-wait 0", c.Nodes[0].URL, testkit.Patience)
 }
 
-// A Person has a passport with one public strand, and a key that logs in at gates.
+// A Person has a passport with public strands, and a key that logs in at gates.
 type Person struct {
 	ID registry.ID
 
@@ -74,12 +74,17 @@ type Person struct {
 	provider *Provider
 	rotation jws.PrivateKey
 	auth     jws.PrivateKey
-	strand   registry.Disclosure
+	strands  []registry.Disclosure
 	head     *registry.Operation
 }
 
-// NewPeople creates passports whose strands a provider accepts, and waits for their publication. The provider may be abroad.
+// NewPeople creates passports whose one strand a provider accepts, and waits for their publication. The provider may be abroad.
 func (c *Country) NewPeople(count int, provider *Provider) []*Person {
+	return c.NewPeopleWithStrands(count, provider, 1)
+}
+
+// NewPeopleWithStrands is NewPeople with so many strands in each passport.
+func (c *Country) NewPeopleWithStrands(count int, provider *Provider, strands int) []*Person {
 	w := c.world
 	_, providerProof, err := provider.home.client.Bundle(w.ctx, provider.ID, proof.Query{}, true)
 	w.Must(err)
@@ -87,29 +92,34 @@ func (c *Country) NewPeople(count int, provider *Provider) []*Person {
 	people := make([]*Person, count)
 	for some := range slices.Chunk(people, 16) {
 		w.Parallel(len(some), func(i int) {
-			some[i] = c.newPerson(provider)
-			w.Must(some[i].submitAcceptance(providerProof))
+			some[i] = c.newPerson(provider, strands)
+			for _, strand := range some[i].strands {
+				w.Must(some[i].submitAcceptance(strand, providerProof))
+			}
 		})
 	}
 	c.AwaitPublication()
 	return people
 }
 
-func (c *Country) newPerson(provider *Provider) *Person {
+func (c *Country) newPerson(provider *Provider, strands int) *Person {
 	w := c.world
 	p := &Person{home: c, provider: provider, rotation: testkit.Key(), auth: testkit.Key()}
 
-	var err error
-	p.strand, err = registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: provider.ID, Path: "s/" + rand.Text(),
-		Visibility: registry.Public, Class: []string{dpv.PersonalDataPrefix + dataClass}})
-	w.Must(err)
+	for i := range strands {
+		strand, err := registry.NewDisclosure(registry.Strand{ID: fmt.Sprint("purchases-", i), Provider: provider.ID,
+			Path: "s/" + rand.Text(), Visibility: registry.Public, Class: []string{dpv.PersonalDataPrefix + dataClass}})
+		w.Must(err)
+		p.strands = append(p.strands, strand)
+	}
 
 	draft := wallet.Create(c.Code, &registry.Record{
 		Kind:     registry.Passport,
 		Rotation: []jws.Multikey{p.rotation.Public().Multikey()},
 		Keys:     []registry.Key{{ID: authKeyID, Key: p.auth.Public().Multikey(), Use: []registry.Use{registry.UseAuth}}},
 	})
-	w.Must(draft.Pad(p.rotation, p.strand))
+	w.Must(draft.Pad(p.rotation, p.strands...))
+	var err error
 	p.head, err = draft.Sign(p.rotation, time.Now())
 	w.Must(err)
 	p.ID = p.head.ID
@@ -119,8 +129,8 @@ func (c *Country) newPerson(provider *Provider) *Person {
 	return p
 }
 
-func (p *Person) submitAcceptance(providerProof []byte) error {
-	content := registry.AcceptanceContent{Iss: p.provider.ID, Sub: p.ID, Strand: p.strand.Digest, Accepted: new(true),
+func (p *Person) submitAcceptance(strand registry.Disclosure, providerProof []byte) error {
+	content := registry.AcceptanceContent{Iss: p.provider.ID, Sub: p.ID, Strand: strand.Digest, Accepted: new(true),
 		Iat: time.Now().Unix()}
 	statement, err := content.Sign(p.provider.key, "sign")
 	if err != nil {
@@ -160,7 +170,7 @@ func (p *Person) Check(r wire.Record) error {
 		return fmt.Errorf("the answer has operation %d of %s: expected operation %d of %s", r.Seq, r.ID, p.head.Seq, p.ID)
 	}
 
-	want := p.provider.endpoint + p.strand.Strand.Path + "/"
+	want := p.provider.endpoint + p.strands[0].Strand.Path + "/"
 	if got := r.Strands[0].Endpoint; !slices.Equal(got, []string{want}) {
 		return fmt.Errorf("%s has the endpoints %s: expected %s", p.ID, got, want)
 	}

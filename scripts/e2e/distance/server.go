@@ -65,19 +65,24 @@ func bodyOf(res *http.Response, err error) ([]byte, error) {
 	return body, err
 }
 
-// A Server is a process of dcann at a site.
+// A Server is a process at a site.
 type Server struct {
 	Site *Site
 	URL  string // the base of /readyz and its other paths, for programs at the same site
 
 	name    string
 	line    string
+	command func(line string) *exec.Cmd
 	process *proc.Process // nil before its first start
 }
 
 // serve starts a server, and does not wait for it.
 func (s *Site) serve(name, url, format string, args ...any) *Server {
-	server := &Server{Site: s, URL: url, name: name, line: fmt.Sprintf(format, args...)}
+	return s.add(&Server{Site: s, URL: url, name: name, line: fmt.Sprintf(format, args...), command: s.dcann})
+}
+
+// add starts a server, which the world ends with the others.
+func (s *Site) add(server *Server) *Server {
 	s.world.mu.Lock()
 	s.world.servers = append(s.world.servers, server)
 	s.world.mu.Unlock()
@@ -89,7 +94,7 @@ func (s *Site) serve(name, url, format string, args ...any) *Server {
 func (s *Server) start() {
 	w := s.Site.world
 	var err error
-	s.process, err = proc.LaunchWithLog(s.Site.dcann(s.line), w.path(s.name+".log"))
+	s.process, err = proc.LaunchWithLog(s.command(s.line), w.path(s.name+".log"))
 	w.Must(err)
 }
 
@@ -112,6 +117,19 @@ func (s *Server) Stop() {
 	if code := s.process.Stop(syscall.SIGTERM); code != 0 {
 		s.Site.world.Must(fmt.Errorf("%s has the exit code %d after SIGTERM: expected 0", s.name, code))
 	}
+}
+
+// StartWith starts a stopped server again, with some flags in place of others, and waits until it is ready.
+func (s *Server) StartWith(flags, replaced string) {
+	s.line = strings.Replace(s.line, replaced, flags, 1)
+	s.start()
+	s.awaitReady()
+}
+
+// Pause suspends the process until resume is called.
+func (s *Server) Pause() (resume func()) {
+	s.process.Signal(syscall.SIGSTOP)
+	return func() { s.process.Signal(syscall.SIGCONT) }
 }
 
 func (s *Server) kill() {

@@ -39,8 +39,8 @@ func (r *run) addCommand() {
 	// For these answers, the command must wait for a checkpoint, and so for the distant witnesses.
 	c := r.Countries[0]
 	r.addRepeated("dcann resolve of a passport that was just made", func() error {
-		p := c.newPerson(c.Vault)
-		r.Must(p.submitAcceptance(nil))
+		p := c.newPerson(c.Vault, 1)
+		r.Must(p.submitAcceptance(p.strands[0], nil))
 		return r.commandShows(p)
 	})
 	r.addRepeated("dcann resolve of a passport that does not exist", func() error {

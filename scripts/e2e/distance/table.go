@@ -1,0 +1,130 @@
+//go:build linux
+
+package distance
+
+import (
+	"bufio"
+	"encoding/json/v2"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+// application runs one SQL statement for each line of its input, and prints the first value of the result, or the error.
+const application = `
+import json, sqlite3, sys
+db = sqlite3.connect(sys.argv[1], timeout=120, isolation_level=None)
+for line in sys.stdin:
+    statement, *values = json.loads(line)
+    try:
+        rows = db.execute(statement, values).fetchall()
+        print(json.dumps({"value": str(rows[0][0]) if rows else ""}), flush=True)
+    except sqlite3.Error as error:
+        print(json.dumps({"error": str(error)}), flush=True)
+`
+
+// A Table is a company's database, which docs/recipes/customers.py keeps fresh. It is not safe for concurrent use.
+type Table struct {
+	Worker *Server // the recipe
+
+	world      *World
+	statements io.Writer
+	results    *bufio.Reader
+}
+
+// KeepTable starts the recipe beside a resolver. settings are its further environment variables, as NAME=VALUE.
+func (s *Server) KeepTable(settings string) *Table {
+	w := s.Site.world
+	name := s.name + "-table"
+	w.Must(os.Mkdir(w.path(name), 0o700))
+
+	recipe := filepath.Join(e2e.Root(), "docs", "recipes", "customers.py")
+	command := func(line string) *exec.Cmd {
+		return s.Site.command(append(strings.Fields(line), "python3", recipe)...)
+	}
+	line := fmt.Sprintf("nice -n 5 env -C %s no_proxy=* RESOLVER=%s %s", name, s.URL, settings)
+	t := &Table{Worker: s.Site.add(&Server{Site: s.Site, name: name, line: line, command: command}), world: w}
+
+	// The recipe cannot change the journal's mode while another connection reads.
+	database := w.path(filepath.Join(name, "customers.db"))
+	w.Await("the recipe's database", func() error {
+		_, err := os.Stat(database + "-wal")
+		return err
+	})
+	t.open(database)
+	w.Await("the recipe's tables", func() error {
+		_, err := t.try("SELECT count(*) FROM usable")
+		return err
+	})
+	return t
+}
+
+func (t *Table) open(database string) {
+	w := t.world
+	cmd := exec.CommandContext(w.ctx, "python3", "-c", application, database)
+	statements, err := cmd.StdinPipe()
+	w.Must(err)
+	results, err := cmd.StdoutPipe()
+	w.Must(err)
+	w.Must(cmd.Start())
+	go func() { _ = cmd.Wait() }() // it ends with the world
+
+	t.statements = statements
+	t.results = bufio.NewReader(results)
+}
+
+func (t *Table) try(statement string, values ...any) (string, error) {
+	line, err := json.Marshal(append([]any{statement}, values...))
+	t.world.Must(err)
+	_, err = fmt.Fprintf(t.statements, "%s\n", line)
+	t.world.Must(err)
+	line, err = t.results.ReadBytes('\n')
+	t.world.Must(err)
+
+	var result map[string]string
+	t.world.Must(json.Unmarshal(line, &result))
+	if result["error"] != "" {
+		return "", fmt.Errorf("%s: %s", statement, result["error"])
+	}
+	return result["value"], nil
+}
+
+// Query runs an SQL statement, and returns the first value of its result, or "".
+func (t *Table) Query(statement string, values ...any) string {
+	value, err := t.try(statement, values...)
+	t.world.Must(err)
+	return value
+}
+
+// Count returns the number of rows that follow the word FROM, such as "customers WHERE clean".
+func (t *Table) Count(from string, values ...any) (count int) {
+	_, err := fmt.Sscan(t.Query("SELECT count(*) FROM "+from, values...), &count)
+	t.world.Must(err)
+	return count
+}
+
+// Add inserts customers.
+func (t *Table) Add(ids ...registry.ID) {
+	list, err := json.Marshal(ids)
+	t.world.Must(err)
+	t.Query("INSERT INTO customers (id) SELECT value FROM json_each(?)", string(list))
+}
+
+// Shows returns an error unless a person's row is usable, and has the newest operation.
+func (t *Table) Shows(p *Person) error {
+	text := t.Query("SELECT record FROM usable WHERE id = ?", p.ID)
+	if text == "" {
+		return fmt.Errorf("the row of %s is not usable: %s", p.ID, t.Query("SELECT problem FROM customers WHERE id = ?", p.ID))
+	}
+
+	var r wire.Record
+	t.world.Must(wire.Decode([]byte(text), &r))
+	return p.Check(r)
+}
