@@ -7,7 +7,7 @@
 #              resolves, creates, gate, batch, failover or compare; the default is all of them, but compare only with -c.
 #              The row resolutions is the first part of compare.
 #              The rows distance and follow need root, and run only when named. For some of their parts, write
-#              distance:lookups,contact,batch,loss,commands,audit,lossless,loopback or follow:changes,cache without the others
+#              distance:lookups,contact,batch,loss,commands,audit,lossless,loopback,again or follow:changes,cache,table,polls without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure or compare; the default is
 #              all of them, but compare only with -c
@@ -23,7 +23,7 @@
 #       fifth of its state, but at least 512; below a million passports it is 2048
 #   -w  in the row follow: seconds for which nobody asks the resolver (default 600)
 #   -b  measure this dcann, instead of building one
-#   -c  the other dcann of the rows compare, and of the row distance, whose default is the last release
+#   -c  the other dcann of the rows compare, and of the rows distance and follow, whose default is the last release
 #   -o  with --traffic: the other dcann gets its registry from DIR, which the bench.sh of its own release has kept
 #   -k  keep everything in DIR, to be used again
 #   -u  use DIR, which an earlier run kept: its registries are not filled again

@@ -136,8 +136,8 @@ from_afar() {
   mapfile -t -O "${#rows[@]}" rows <"$base/report"
 }
 
-measure_distance() { from_afar "${1:-lookups,contact,batch,loss,commands,audit,lossless,loopback}"; }
-measure_follow() { from_afar "${1:-changes,cache}"; }
+measure_distance() { from_afar "${1:-lookups,contact,batch,loss,commands,audit,lossless,loopback,again}"; }
+measure_follow() { from_afar "${1:-changes,cache,table,polls}"; }
 
 [ $# -gt 0 ] || set -- resolves creates gate batch failover ${other:+compare}
 for wanted; do

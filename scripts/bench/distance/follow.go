@@ -19,7 +19,7 @@ const (
 )
 
 func (b *bench) startFollower(site *distance.Site) *distance.Server {
-	follower := site.StartResolver("--follow " + string(b.country.Code))
+	follower := site.StartResolver(b.followFlag())
 	follower.Connect(b.country)
 	follower.AwaitFollowing(b.country)
 	return follower

@@ -3,8 +3,8 @@
 package main
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -27,18 +27,13 @@ type contender struct {
 	batch, cached costs
 }
 
-// compareOnLoopback has two programs take turns. Each runs its own idle registry, and a resolver at the node's site.
-func compareOnLoopback(ctx context.Context, s settings) error {
-	return s.inWorld(ctx, s.program, 0, func(ours *bench) {
-		ours.Must(s.inWorld(ctx, s.other, 0, func(theirs *bench) { compare(newContender(ours), newContender(theirs)) }))
-	})
-}
-
 func newContender(b *bench) *contender {
 	return &contender{bench: b, ids: b.country.Fill(b.batchSize(), b.batchSize())}
 }
 
-func compare(ours, theirs *contender) {
+// compareLookups has two programs take turns. Each runs its own idle registry, and a resolver at the node's site.
+func compareLookups(ourWorld, theirWorld *bench) {
+	ours, theirs := newContender(ourWorld), newContender(theirWorld)
 	for range ours.rounds {
 		ours.round()
 		theirs.round()
@@ -51,18 +46,23 @@ func (c *contender) round() {
 	resolver := c.country.Site.StartResolver("")
 	resolver.Connect(c.country)
 
-	c.addCosts(&c.batch, resolver, func() int {
-		if failures := resolver.Batch(c.ids); len(failures) > 0 {
-			c.Must(failures[0])
-		}
-		return len(c.ids)
-	})
+	c.addCosts(&c.batch, resolver, func() int { return c.resolveInBatches(resolver, c.ids) })
 
 	for _, id := range c.ids { // a second lookup brings an answer from the disk into memory
 		c.Must(resolver.LookUpWhole(id))
 	}
 	c.addCosts(&c.cached, resolver, func() int { return c.cachedLookups(resolver) })
 	resolver.Stop()
+}
+
+// resolveInBatches wants a whole answer for each passport, and returns their number.
+func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) int {
+	for batch := range slices.Chunk(ids, wire.MaxResolve) {
+		if failures := resolver.Batch(batch); len(failures) > 0 {
+			b.Must(failures[0])
+		}
+	}
+	return len(ids)
 }
 
 // addCosts measures work, which returns how many passports it has looked up. The node's processor time counts too.

@@ -5,8 +5,8 @@
 //
 //	distance -dcann PROGRAM [-other PROGRAM] [-n PASSPORTS] [-rounds N] [-duration TIME] [-idle TIME] PART...
 //
-// The parts of the row distance are lookups, contact, batch, loss, commands, audit, lossless and loopback. Those of the row
-// follow are changes and cache. Distance prints rows of a Markdown table.
+// The parts of the row distance are lookups, contact, batch, loss, commands, audit, lossless, loopback and again. Those of
+// the row follow are changes, cache, table and polls. Distance prints rows of a Markdown table.
 package main
 
 import (
@@ -51,23 +51,26 @@ var parts = map[string]func(context.Context, settings) error{
 	"commands": fromAfar((*bench).commands),
 	"lossless": fromAfar((*bench).losslessCosts),
 	"audit":    fromAfar((*bench).firstAudits),
-	"loopback": compareOnLoopback,
+	"loopback": inTwoWorlds(compareLookups),
+	"again":    inTwoWorlds(compareProvingAgain),
 
 	"changes": fromAfar((*bench).followedChanges),
 	"cache":   fromAfar((*bench).followedCache),
+	"table":   onLoopback((*bench).freshTables),
+	"polls":   inTwoWorlds(comparePolls),
 }
 
 // comparing are the parts that need the other program.
-var comparing = []string{"commands", "lossless", "loopback"}
+var comparing = []string{"commands", "lossless", "loopback", "again", "polls"}
 
 func main() {
 	var s settings
 	flag.StringVar(&s.program, "dcann", "", "the program to measure")
 	flag.StringVar(&s.other, "other", "", "the program to compare it with (default: the last release)")
-	flag.IntVar(&s.passports, "n", 100_000, "the passports of the parts audit and cache; at least 100")
+	flag.IntVar(&s.passports, "n", 100_000, "the passports of the parts audit, cache and table; at least 100")
 	flag.IntVar(&s.rounds, "rounds", 5, "the rounds of each measurement")
 	flag.DurationVar(&s.duration, "duration", 3*time.Second, "how long a round of lookups takes; at least 1s")
-	flag.DurationVar(&s.idle, "idle", 10*time.Minute, "how long the part cache asks for nobody; at least 1s")
+	flag.DurationVar(&s.idle, "idle", 10*time.Minute, "how long the part cache asks for nobody, or table waits; at least 1s")
 	flag.Parse()
 
 	unknownPart := slices.ContainsFunc(flag.Args(), func(name string) bool { return parts[name] == nil })
@@ -114,6 +117,19 @@ func otherProgram(ctx context.Context, given string) (string, error) {
 func fromAfar(part func(*bench)) func(context.Context, settings) error {
 	return func(ctx context.Context, s settings) error {
 		return s.inWorld(ctx, s.program, distance.RoundTrip, part)
+	}
+}
+
+func onLoopback(part func(*bench)) func(context.Context, settings) error {
+	return func(ctx context.Context, s settings) error { return s.inWorld(ctx, s.program, 0, part) }
+}
+
+// inTwoWorlds gives each program a world without delays, so that they can take turns.
+func inTwoWorlds(part func(ours, theirs *bench)) func(context.Context, settings) error {
+	return func(ctx context.Context, s settings) error {
+		return s.inWorld(ctx, s.program, 0, func(ours *bench) {
+			ours.Must(s.inWorld(ctx, s.other, 0, func(theirs *bench) { part(ours, theirs) }))
+		})
 	}
 }
 
