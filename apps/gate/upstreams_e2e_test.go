@@ -23,7 +23,7 @@ func TestUpstreamContract(t *testing.T) {
 	}{
 		{name: "nginx", start: storagetest.Nginx, habits: []string{"ignores If-None-Match", `".dot"`}},
 		{name: "Apache", start: storagetest.Apache, habits: []string{"labels .gz", "deletes a folder"}},
-		{name: "sabre", start: storagetest.Sabre, habits: []string{"loses a body without a length"}},
+		{name: "sabre", start: storagetest.Sabre},
 		{name: "rclone", start: storagetest.Rclone, habits: []string{`"CASE"`}},
 		{name: "Solid", start: storagetest.Solid, habits: []string{"has no MOVE", `"a:b"`}},
 	} {

@@ -30,7 +30,6 @@ func (v *Vault) Check(ctx context.Context) []Finding {
 		{"binary files", t.checkContent},
 		{"media types", t.checkMediaType},
 		{"large files", t.checkLarge},
-		{"length", t.checkLength},
 		{"overwriting", t.checkMove},
 		{"preconditions", t.checkPreconditions},
 		{"ETags", t.checkETags},
@@ -90,21 +89,6 @@ func (f folder) checkLarge(ctx context.Context) (string, error) {
 		return "it takes no file of 2 MiB; raise its limit, or set max-file-bytes to it: " + err.Error(), ctx.Err()
 	}
 	return "", nil
-}
-
-// checkLength sends a body without a Content-Length.
-func (f folder) checkLength(ctx context.Context) (string, error) {
-	status, err := f.status(ctx, putRequest(f.dir+"chunked", "", strings.NewReader(strings.Repeat("x", inMemory)), -1))
-	if ctx.Err() != nil {
-		return "", ctx.Err()
-	}
-	if err != nil || !succeeded(status) {
-		return "it refuses a body without a length; the gate always sends one", nil
-	}
-
-	file, err := f.stat(ctx, f.dir+"chunked")
-	err = f.failure(http.MethodHead, "chunked", "200", err)
-	return habitIf(err == nil && file.Size != inMemory, "it loses a body without a length; the gate always sends one"), err
 }
 
 func (f folder) checkMove(ctx context.Context) (string, error) {
