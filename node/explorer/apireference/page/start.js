@@ -79,15 +79,17 @@ function adaptOperation(operation, spec) {
 }
 
 /**
- * Removes the operations that only a node serves, and the groups that become empty.
+ * Removes the operations that this kind of server lacks, and the groups that become empty.
  * @param {Specification} spec
+ * @param {boolean} isResolver
  */
-function keepResolverOperations(spec) {
+function keepOwnOperations(spec, isResolver) {
   /** @type {Set<string>} */
   const usedTags = new Set()
   for (const [path, item] of Object.entries(spec.paths)) {
     for (const method of methods) {
-      if (item[method]?.['x-dcann-resolver']) {
+      const atResolver = item[method]?.['x-dcann-resolver']
+      if (item[method] && (isResolver ? atResolver : atResolver !== 'only')) {
         for (const tag of item[method].tags) usedTags.add(tag)
       } else {
         delete item[method]
@@ -140,7 +142,7 @@ function adapt(original) {
   }
 
   inlinePathParameters(spec)
-  if (document.body.dataset.server === 'resolver') keepResolverOperations(spec)
+  keepOwnOperations(spec, document.body.dataset.server === 'resolver')
   return spec
 }
 
