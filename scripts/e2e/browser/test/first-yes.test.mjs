@@ -22,7 +22,9 @@ async function restartWithFlags(t, server, ...flags) {
   })
 
   await server.stop()
-  server.command = [...command, ...flags]
+  // A second value is refused, so a flag replaces the one of its name. All of those have a value.
+  const isReplaced = (i) => command[i]?.startsWith('--') && flags.includes(command[i])
+  server.command = [...command.filter((_, i) => !isReplaced(i) && !isReplaced(i - 1)), ...flags]
   await server.start()
 }
 

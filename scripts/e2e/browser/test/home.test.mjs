@@ -204,6 +204,8 @@ test("a resolver's home page lists its countries, and its API reference only its
     data,
     '--min-free',
     '32MiB',
+    '--follow',
+    'all',
   ])
   t.after(() => resolver.remove())
   await resolver.start()

@@ -175,11 +175,8 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   const { head } = await fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
   await terminal(`wallet recover --keep-keys --yes --undo ${head} thief.txt`)
 
-  // The holder gets the folder back, and is offered the file that only the second vault has.
+  // The recovery has brought the folder back. The holder is offered the file that only the second vault has.
   await asOtherDevice(phone)
-  await visit(phone, '#/deleted', msg('deleted.title'))
-  await press(phone, rowButton('deleted.back', 'Purchases'))
-  await phone.page.getByText(msg('deleted.done', { name: 'Purchases' })).waitFor()
   await visit(phone, '#/move-vault', msg('moveVault.resume.undone'))
   await checkScreen(phone.page, 'move-undone')
   await press(phone, msg('moveVault.fetch'))
