@@ -26,9 +26,10 @@ type Source struct {
 	// SaveJournal is set only for a gate. It stores the revocation journal beside a dated backup, before anything expires.
 	SaveJournal func() error
 
-	// Record and Members are set only for a registry node. Record adds a file to the node's lastbackup.Manifest, and is safe
-	// for concurrent use. Members returns the series of every node in the cluster.
-	Record  func(name string, size int64) error
+	// Record, unless nil, tells the server a file's dated name before the file is committed. It is safe for concurrent use.
+	Record func(name string, size int64) error
+
+	// Members is set only for a registry node. It returns the series of every node in the cluster.
 	Members func() ([]string, error)
 }
 

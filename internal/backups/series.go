@@ -141,6 +141,14 @@ func parseBackups(files []File) (backups []Backup) {
 	return backups
 }
 
+// TimeOf returns the time in a backup's dated name, or the zero time.
+func TimeOf(name string) time.Time {
+	if found := parseBackups(filesNamed(name)); len(found) > 0 {
+		return found[0].Time
+	}
+	return time.Time{}
+}
+
 // next names a new backup. If another backup is dated in the same second, it uses the next free second.
 func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 	made := now.UTC().Truncate(time.Second)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,6 +24,7 @@ import (
 
 const (
 	pathBackup     = "/v1/backup"
+	pathBackupName = pathBackup + "/name"
 	pathBackupDone = pathBackup + lastbackup.ReportPath
 )
 
@@ -87,6 +89,10 @@ customer data, your signing key, the login keys or your settings.`,
 			Compare: func(path string) (result lastbackup.Comparison, _ error) {
 				err := o.Call(ctx, pathBackup+path, &result)
 				return result, err
+			},
+			Record: func(name string, _ int64) error {
+				_ = o.Call(ctx, pathBackupName+"?file="+url.QueryEscape(name), new(struct{})) // an earlier release has no such route
+				return nil
 			},
 			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		}

@@ -67,10 +67,11 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 
 	env.Metrics.MustRegister(metrics(c))
 	lastBackup := env.OpenLastBackup()
-	check := newRollbackCheck(ctx, env, config.Rows, lastBackup, r.acceptLoss)
+	check := r.newRollbackCheck(ctx, env, config.Rows, lastBackup)
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config, check))
 	admin.Handle("POST "+pathBackup+lastbackup.ComparePath, server.Answer(check.serveCompare))
+	admin.Handle("POST "+pathBackupName, server.Answer(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	return &server.Parts{Public: check.guard(c.Public), Admin: admin,

@@ -24,16 +24,20 @@ type rollbackCheck struct {
 	held atomic.Pointer[error]
 }
 
-// newRollbackCheck compares the store with backup-dir. accepted is the setting accept-loss.
-func newRollbackCheck(ctx context.Context, env *server.Env, rows storage.Rows, last *lastbackup.Record,
-	accepted time.Time) *rollbackCheck {
+// newRollbackCheck compares the store with backup-dir.
+func (r *role) newRollbackCheck(ctx context.Context, env *server.Env, rows storage.Rows, last *lastbackup.Record) *rollbackCheck {
 	c := &rollbackCheck{env: env, rows: rows, runs: lastbackup.OpenRuns(env.Service.Data)}
 
-	// The store does not know the backups that an earlier release has made, as before an upgrade or during a downgrade.
-	if end := c.runs.Last().To; end.IsZero() || int64(last.Seconds()) > end.Unix() {
-		accepted = time.Now()
+	lastRun := c.runs.Last().To
+	c.noteBackup(ctx, r.acceptLoss)
+
+	// The store does not know the backups that an earlier release has made, as before an upgrade or during a downgrade. If a shared
+	// store knows no backup, they may still come from such a connector. It is then compared only after a backup of this release.
+	backedUpSinceLastRun := int64(last.Seconds()) > max(0, lastRun.Unix())
+	awaitsFirstBackup := r.store != "" && c.runs.Last().Position == 0
+	if backedUpSinceLastRun || lastRun.IsZero() && !awaitsFirstBackup {
+		c.noteBackup(ctx, time.Now())
 	}
-	c.noteBackup(ctx, accepted)
 
 	names, err := backups.ListNames(ctx, env.BackupEnv(), env.Backups.Dir, "connector-")
 	if err != nil {
@@ -97,6 +101,13 @@ func (c *rollbackCheck) guard(next http.Handler) http.Handler {
 func (c *rollbackCheck) serveCompare(r *http.Request) (lastbackup.Comparison, error) {
 	c.compare(r.Context(), r.URL.Query()["file"])
 	return c.runs.Comparison(), nil
+}
+
+// serveName records the date of a backup that is about to be stored. That date can be ahead of the connector's clock: it is from
+// the job's clock, and skips the seconds that other backups have taken.
+func (c *rollbackCheck) serveName(r *http.Request) (struct{}, error) {
+	c.noteBackup(r.Context(), backups.TimeOf(r.URL.Query().Get("file")))
+	return struct{}{}, nil
 }
 
 // Forecast looks for a later backup without opening the store, which a running connector has locked.
