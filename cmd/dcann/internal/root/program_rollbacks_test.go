@@ -46,6 +46,31 @@ func checkDrillHoldsNothing(t *testing.T, name string) {
 	}
 }
 
+// The backup's name is dated in a period in which the server does not run.
+func checkFastJobClockHoldsNothing(t *testing.T, name string) {
+	c := newRealCountry(t)
+	s := c.server(name)
+	s.addSetting("backup-recipients: none")
+	c.clockOffset = time.Minute
+
+	for range 2 {
+		s.start()
+		c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config)
+		s.stop()
+		time.Sleep(2 * time.Minute)
+		c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
+	}
+}
+
+func TestFastJobClockHoldsNoServer(t *testing.T) {
+	t.Parallel()
+	for name := range backupWords {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) { checkFastJobClockHoldsNothing(t, name) })
+		})
+	}
+}
+
 // Only the timer knows the directory, so the server starts.
 func checkBackupNoticesNodeRollback(t *testing.T, _ string) {
 	for _, job := range []string{"--keep 1", "--changes"} {
