@@ -136,7 +136,7 @@ export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) 
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
   // There is no session yet. Reading a file needs only its store.
-  const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
+  const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map(), strands: [] }))
   let answers = {}
   const input = h('input', { type: 'file', multiple: true })
   const preview = h(
