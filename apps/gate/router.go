@@ -200,6 +200,8 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, rollback.ErrStoreReplaced):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
 			RetryAfter: 5 * time.Second}
+	case errors.Is(err, vault.UpstreamFailed) && errors.Is(err, errors.ErrUnsupported):
+		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate lists no folders: ask for files by name")
 	case errors.Is(err, vault.UpstreamFailed):
 		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate failed; try again later")
 	}

@@ -28,9 +28,10 @@ type contractServer struct {
 
 	mu      sync.Mutex
 	mistake string
-	delay   time.Duration     // of each request
-	files   map[string]string // by path
-	log     []string          // the requests
+	delay   time.Duration                          // of each request
+	refuses func(method, path string) (status int) // may be nil, and returns 0 to serve the request
+	files   map[string]string                      // by path
+	log     []string                               // the requests
 }
 
 const (
@@ -79,6 +80,8 @@ func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case !slices.Contains([]string{"GET", "HEAD", "PUT", "DELETE"}, r.Method):
 		w.WriteHeader(http.StatusMethodNotAllowed)
+	case c.refuses != nil && c.refuses(r.Method, path) != 0:
+		w.WriteHeader(c.refuses(r.Method, path))
 	case strings.HasSuffix(path, "/"):
 		c.serveFolder(w, r.Method, path)
 	case r.Method == "PUT":
@@ -270,11 +273,11 @@ func forgetFolder(path string) func(storage.Tx) error {
 
 func checkMoveIsRefused(s *scene, mistake string) {
 	ctx := s.Context()
-	s.wantReason(vault.Conflict, errOf(s.moveAway()))
+	s.wantReason(vault.UnsafeStorage, errOf(s.moveAway()))
 	arriving := vault.PlaceRequest{From: vault.End{Provider: s.shop.ID, Path: "s/old"}}
-	s.wantReason(vault.Conflict, errOf(s.holder().Move(ctx, "other", arriving)))
+	s.wantReason(vault.UnsafeStorage, errOf(s.holder().Move(ctx, "other", arriving)))
 	if mistake != noFolders {
-		s.wantReason(vault.Conflict, s.holder().DeletePlace(ctx, "purchases", s.path))
+		s.wantReason(vault.UnsafeStorage, s.holder().DeletePlace(ctx, "purchases", s.path))
 	}
 
 	s.noError(s.read(s.shopSession(s.giveGrant(nil))))
@@ -319,7 +322,7 @@ func TestCorrectUpstreamIsTestedOnceAndGetsOneDelete(t *testing.T) {
 	})
 }
 
-// A small folder moves at once. A large one needs the full test, which goes on after the request that has started it.
+// A small folder moves at once. A large one needs the full test, which outlasts the request that has started it.
 func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})
@@ -327,7 +330,6 @@ func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 
 		large, server := newContractScene(t, "", true)
 		server.with(func() { server.delay = 100 * time.Millisecond })
-		large.wantReason(vault.Unavailable, errOf(large.moveAway()))
 		large.equal("copied files", must(large.moveAway()), aliceFiles(""))
 	})
 }
@@ -339,8 +341,70 @@ func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
 		other := must(s.holder().Place(t.Context(), "other", ""))
 		s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
 
-		s.wantReason(vault.Conflict, errOf(s.moveAway()))
+		s.wantReason(vault.UnsafeStorage, errOf(s.moveAway()))
 		s.equal("files after the move", server.count("/s/"), aliceFiles(stopsAt1000))
+	})
+}
+
+// fillUp makes the server refuse uploads while it has this many files.
+func (c *contractServer) fillUp(files int) {
+	c.with(func() {
+		c.refuses = func(method, _ string) int {
+			if method == "PUT" && len(c.files) >= files {
+				return http.StatusInsufficientStorage
+			}
+			return 0
+		}
+	})
+}
+
+// A holder can copy the files to another vault, but the old folder stays until the test has shown that the copy is whole.
+func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
+	t.Parallel()
+	for _, room := range []int{0, 50} {
+		t.Run(fmt.Sprint("room for ", room), func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s, server := newContractScene(t, "", true)
+				server.fillUp(aliceFiles("") + room)
+				copied, err := s.moveAway()
+				s.equal("copied files", copied, aliceFiles(""))
+				s.wantReason(vault.UnsafeStorage, err)
+				s.equal("files after the move", server.count("/"), aliceFiles(""))
+
+				server.fillUp(2000)
+				s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
+				s.equal("files once there is room", server.count("/"), 0)
+			})
+		})
+	}
+}
+
+// The deletion frees enough space for the test, so the gate can confirm it.
+func TestHolderCanMakeRoomAtFullUpstream(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s, server := newContractScene(t, stopsAt1000, true)
+		server.with(func() { server.mistake = "" })
+		server.fillUp(aliceFiles(stopsAt1000) + 10)
+		s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
+		s.equal("files after the deletion", server.count("/"), 0)
+	})
+}
+
+func TestMoveAtUpstreamThatAllowsOnlyCustomersFolders(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s, server := newContractScene(t, "", true)
+		server.with(func() {
+			server.refuses = func(_, path string) int {
+				if !strings.HasPrefix(path, "/s/") {
+					return http.StatusForbidden
+				}
+				return 0
+			}
+		})
+		arriving := vault.PlaceRequest{From: vault.End{Provider: s.shop.ID, Path: "s/old"}}
+		s.noError(errOf(s.holder().Move(t.Context(), "other", arriving)))
+		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
+		s.equal("files after the move", server.count("/"), 0)
 	})
 }
 
@@ -364,6 +428,8 @@ func TestUpstreamWithoutFoldersKeepsServing(t *testing.T) {
 		customers := s.vault.Gate.Customers()
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.noError(s.put("b.txt", "b"))
+		s.noError(s.put("2026/März.txt", "c"))
+		s.wantReason(vault.FilesRemain, s.holder().DeletePlace(t.Context(), "purchases", s.path))
 		s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
 		s.equal("folders confirmed before the erase", len(must(customers.ConfirmDeleted(t.Context(), s.alice.ID))), 0)
 

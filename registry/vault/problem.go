@@ -33,6 +33,11 @@ const (
 	Damaged          grant.Reason = "damaged" // a stored file is missing, or does not have its digest
 	Moving           grant.Reason = "moving"  // the place moves to another vault, and takes no writes
 
+	// Only a gate with an upstream gives these, for a move or the deletion of a place.
+	Testing       grant.Reason = "testing"        // the gate's test of its upstream is still running
+	UnsafeStorage grant.Reason = "unsafe-storage" // the upstream has not passed that test
+	FilesRemain   grant.Reason = "files-remain"   // the place is deleted, but its files may not be
+
 	// Only the client gives these.
 	Unreachable grant.Reason = "unreachable" // no answer came, or one that is not a gate's
 	WrongGate   grant.Reason = "wrong-gate"  // the gate is another provider's, or its answer is false
@@ -52,6 +57,9 @@ var statuses = map[grant.Reason]int{
 	RateLimited:              http.StatusTooManyRequests,
 	grant.TooFrequent:        http.StatusTooManyRequests,
 	Internal:                 http.StatusInternalServerError,
+	Testing:                  http.StatusTooManyRequests,
+	UnsafeStorage:            http.StatusConflict,
+	FilesRemain:              http.StatusConflict,
 	UpstreamFailed:           http.StatusBadGateway,
 	grant.Unverifiable:       http.StatusBadGateway,
 	WrongGate:                http.StatusBadGateway,

@@ -151,7 +151,10 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 	if err != nil {
 		return p, grant.Errorf(Invalid, "%v", err)
 	}
-	if err := s.call(ctx, http.MethodPut, PathPlaces+url.PathEscape(id), "application/json", body, &p); err != nil {
+	err = afterTest(ctx, func() error {
+		return s.call(ctx, http.MethodPut, PathPlaces+url.PathEscape(id), "application/json", body, &p)
+	})
+	if err != nil {
 		return p, err
 	}
 	if !registry.ValidPath(p.Path) {
@@ -161,12 +164,26 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 	return p, nil
 }
 
-// DeletePlace revokes the grants of a place, and deletes it with its data. It can be repeated.
+// DeletePlace revokes the grants of a place, and deletes it with its data. It can be repeated, and a repetition
+// succeeds after FilesRemain.
 func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
-	return s.change(ctx, http.MethodDelete, PathPlaces+url.PathEscape(id)+"?path="+url.QueryEscape(path), nil, func() (bool, error) {
+	route := PathPlaces + url.PathEscape(id) + "?path=" + url.QueryEscape(path)
+	isGone := func() (bool, error) {
 		places, err := s.Places(ctx)
 		return !slices.ContainsFunc(places, func(p Place) bool { return p.ID == id && p.Path == path }), err
-	})
+	}
+	return afterTest(ctx, func() error { return s.change(ctx, http.MethodDelete, route, nil, isGone) })
+}
+
+// afterTest repeats a request while the gate tests its upstream, which can take minutes at a slow one.
+func afterTest(ctx context.Context, request func() error) error {
+	const patience = 5 * time.Minute
+	for began := time.Now(); ; {
+		err := request()
+		if !errors.Is(err, Testing) || time.Since(began) > patience || !timeutil.Sleep(ctx, time.Second) {
+			return err
+		}
+	}
 }
 
 // Holder returns the holder's places and all her grants. Nothing in it is verified.

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/apps/storage"
 )
 
 // This file tests the part of the upstream's contract (docs/apps/upstream.md) on which moves and erasures depend. The tests
@@ -19,8 +21,8 @@ import (
 var (
 	// ErrNoListing says that the upstream stores and deletes files, but cannot list a folder. The contract allows that.
 	ErrNoListing = errors.New("the upstream lists no folders")
-	// ErrNoScratch says that the test could not write its first file.
-	ErrNoScratch = errors.New("cannot create a scratch folder")
+	// ErrNoScratch says that the test has no result, because the upstream refuses its files. It may be full or read-only.
+	ErrNoScratch = errors.New("the upstream refuses the files of the gate's test")
 )
 
 const (
@@ -61,7 +63,7 @@ func (v *Vault) PagingFor(ctx context.Context, dir string) int {
 // of small files in a scratch folder, and removes them again. That folder is in the root, or in the folder fallback if the gate
 // may not write to the root. fallback ends in a slash, or is empty.
 //
-// The error is ErrNoListing, or names the request that failed.
+// The error is ErrNoListing or ErrNoScratch, or names the request that failed.
 func (v *Vault) Verify(ctx context.Context, fallback string, paging int) error {
 	t, err := v.beginTrial(ctx, "")
 	if err != nil && fallback != "" {
@@ -72,6 +74,9 @@ func (v *Vault) Verify(ctx context.Context, fallback string, paging int) error {
 	}
 
 	for _, finding := range t.run(ctx, t.contractTests(paging)) {
+		if errors.Is(finding.Err, storage.ErrFull) || finding.Err != nil && t.refused.Load() {
+			return fmt.Errorf("%w: %w", ErrNoScratch, finding.Err)
+		}
 		if finding.Err != nil {
 			return finding.Err
 		}
@@ -251,6 +256,7 @@ const notTested = "not tested, because it lists no folders"
 func (t *trial) put(ctx context.Context, name, content string) error {
 	status, err := t.status(ctx, putRequest(t.dir+name, "", strings.NewReader(content), int64(len(content))))
 	if err == nil && !succeeded(status) {
+		t.refused.Store(true)
 		err = unexpected(http.MethodPut, status)
 	}
 	return t.failure(http.MethodPut, name, "201 or 204", err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
@@ -28,7 +29,8 @@ type test struct {
 // server under test to clean up.
 type trial struct {
 	folder
-	unlisted bool // the server lists no folders
+	unlisted bool        // the server lists no folders
+	refused  atomic.Bool // the server has refused a file
 
 	mu      sync.Mutex
 	written map[string]bool // the paths of files and folders

@@ -72,7 +72,7 @@ func TestUpstreamRecipe(t *testing.T) {
 	const erase = `dcann gate customer erase --data own --admin unix:own.sock --yes "$@"`
 	join := func() *holder {
 		h := s.newHolderAt(t, own)
-		s.shell(t, `printf shoes | dcann --wallet "$1" vault put --yes "$2" -`, h.wallet, file)
+		s.shell(t, `printf shoes | dcann --wallet "$1" vault put "$2" -`, h.wallet, file)
 		return h
 	}
 
@@ -92,7 +92,13 @@ func TestUpstreamRecipe(t *testing.T) {
 	gate.Stop(syscall.SIGTERM)
 	noFolders.Store(true)
 	s.startGate(t, flags...)
-	cleo := string(join().grant.Iss)
+	unlisted := join()
+	cleo := string(unlisted.grant.Iss)
+	again := s.shell(t, `printf boots | dcann --wallet "$1" vault put "$2" - 2>&1 || true`, unlisted.wallet, file)
+	if !strings.Contains(again, "this overwrites 1 file") {
+		t.Errorf("a second upload printed %q, want a question", again)
+	}
+
 	folders, err := filepath.Glob(filepath.Join(s.dir, "storage", "files", "s", "*"))
 	check(t, err)
 	refusal := s.shell(t, erase+` 2>&1 || echo "exit $?"`, cleo)

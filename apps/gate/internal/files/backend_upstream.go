@@ -301,6 +301,10 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, path string) error {
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.Route())
+	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.trialResult(ctx, "") == nil { // there is room for the test now
+		doubt = nil
+		err = p.Vault.RemoveAll(ctx, at.Route())
+	}
 	if doubt != nil { // the attempt may have worked, but the gate cannot tell
 		return p.recordRemains(ctx, path, at.Path, doubt)
 	}

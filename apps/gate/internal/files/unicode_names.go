@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -104,6 +105,9 @@ func (s *BlobBackend) has(ctx context.Context, at rows.Target) (found bool, _ er
 func (p UpstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
 	if at.Folder() {
 		items, err := p.listAll(ctx, at)
+		if errors.Is(err, errors.ErrUnsupported) { // without folders, only the name as it was sent is found
+			return false, nil
+		}
 		return len(items) > 0, err
 	}
 

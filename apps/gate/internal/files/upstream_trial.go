@@ -20,8 +20,8 @@ const (
 	keepPassedTrial = 7 * 24 * time.Hour
 	keepFailedTrial = time.Minute
 
-	// holderPatience is how long a holder's request waits for a running test. It is below a wallet's default timeout.
-	holderPatience = 20 * time.Second
+	// holderPatience is how long a holder's request waits for a running test. The wallet then repeats the request.
+	holderPatience = 5 * time.Second
 )
 
 var errFailedTrial = errors.New("the upstream has failed the gate's test")
@@ -106,13 +106,14 @@ func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int
 		return 0, wrapUpstreamError(outage)
 	}
 
-	u.Trial.log.Error("the upstream has failed the gate's test: run dcann gate check", "error", err)
-	err = fmt.Errorf("%w: %w", errFailedTrial, err)
-	if folder == "" && errors.Is(err, upstream.ErrNoScratch) { // the next request may bring a folder that the gate may write to
+	if errors.Is(err, upstream.ErrNoScratch) { // the next request may find room, or bring a folder that the gate may write to
+		u.Trial.log.Warn("cannot test the upstream", "error", err)
 		return 0, err
 	}
+
+	u.Trial.log.Error("the upstream has failed the gate's test: run dcann gate check", "error", err)
 	u.Trial.failed.Store(true)
-	return keepFailedTrial, err
+	return keepFailedTrial, fmt.Errorf("%w: %w", errFailedTrial, err)
 }
 
 // trialResult waits for the result of the test for the place at path, which may be empty. See isVerdict.
@@ -146,33 +147,42 @@ func (u UpstreamFolders) trialResult(ctx context.Context, path string) error {
 
 // isVerdict reports whether an error of trialResult is about the upstream's behaviour. Otherwise the test has not finished.
 func isVerdict(err error) bool {
-	return errors.Is(err, errFailedTrial) || errors.Is(err, upstream.ErrNoListing)
+	return errors.Is(err, errFailedTrial) || errors.Is(err, upstream.ErrNoListing) || errors.Is(err, upstream.ErrNoScratch)
 }
 
 var (
-	errTrialRunning = &grant.Error{Reason: vault.Unavailable, RetryAfter: 10 * time.Second,
+	errTrialRunning = &grant.Error{Reason: vault.Testing, RetryAfter: 5 * time.Second,
 		Detail: "the vault is testing its storage before it moves or deletes a folder: try again in a minute"}
-	errUnsafeMove = grant.Errorf(vault.Conflict, "this vault cannot move or delete a folder safely, "+
+	errUnsafeMove = grant.Errorf(vault.UnsafeStorage, "this vault cannot move or delete a folder safely, "+
 		"because its storage has failed the gate's test: ask its provider to run dcann gate check. The folder was kept")
+	errUntested = grant.Errorf(vault.UnsafeStorage, "this vault cannot test whether it has listed all files, "+
+		"because its storage is full or refuses writes: ask its provider to run dcann gate check. The folder was kept")
 )
 
-// AllowMove returns an error for the holder unless the upstream has passed the test. path is that of the holder's place, or
-// empty if there is none yet. A gate without an upstream allows every move.
+// AllowMove returns an error for the holder if the upstream has failed the test. path is that of the holder's place, or
+// empty if there is none yet. A holder can leave an upstream that is too full for the test, since only a deletion loses files.
 func (u UpstreamFolders) AllowMove(ctx context.Context, path string) error {
 	err := u.resultForHolder(ctx, path)
-	if errors.Is(err, upstream.ErrNoListing) {
-		return grant.Errorf(vault.Conflict, "this vault cannot take part in a move, because its storage lists no folders")
+	switch {
+	case errors.Is(err, upstream.ErrNoListing):
+		return grant.Errorf(vault.UnsafeStorage, "this vault cannot take part in a move, because its storage lists no folders")
+	case errors.Is(err, upstream.ErrNoScratch):
+		return nil
 	}
 	return err
 }
 
-// AllowDeletion is like AllowMove, for a holder's deletion of a place, which usually follows a copy of the listed files.
+// AllowDeletion is like AllowMove, for a holder's deletion of a place. The deletion that ends a move relies on the listings.
 // An upstream without listings has misled nobody.
-func (u UpstreamFolders) AllowDeletion(ctx context.Context, path string) error {
-	if err := u.resultForHolder(ctx, path); !errors.Is(err, upstream.ErrNoListing) {
-		return err
+func (u UpstreamFolders) AllowDeletion(ctx context.Context, p rows.Place) error {
+	err := u.resultForHolder(ctx, p.Path)
+	switch {
+	case errors.Is(err, upstream.ErrNoScratch) && p.To != nil:
+		return errUntested
+	case errors.Is(err, upstream.ErrNoScratch), errors.Is(err, upstream.ErrNoListing):
+		return nil
 	}
-	return nil
+	return err
 }
 
 func (u UpstreamFolders) resultForHolder(ctx context.Context, path string) error {

@@ -148,7 +148,7 @@ func (ms *Moves) Step(ctx context.Context, holder *parties.Resolved, id string, 
 	return holderView(&p, holder.Party), err
 }
 
-// allow refuses a step that starts a move or freezes its source, unless the upstream has passed the gate's test. The steps that
+// allow refuses a step that starts a move or freezes its source, if the upstream has failed the gate's test. The steps that
 // unfreeze a place or end a move are always allowed.
 func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End

@@ -215,16 +215,20 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) 
 	if p.Holder != holder || p.ID != id {
 		return nil
 	}
-	if err := ps.Moves.Folders.AllowDeletion(ctx, path); err != nil {
+	if err := ps.Moves.Folders.AllowDeletion(ctx, p); err != nil {
 		return err
 	}
 
 	const byHolder = ""
 	err = ps.remove(ctx, p, byHolder)
-	if errors.Is(err, files.ErrMayRemain) { // only the provider can delete them, and the log tells it to
+	if !errors.Is(err, files.ErrMayRemain) {
+		return err
+	}
+	if p.Deleted != "" { // the holder has been told, and a wallet needs a success to drop the strand
 		return nil
 	}
-	return err
+	return grant.Errorf(vault.FilesRemain, "the folder is removed and its grants are revoked, but the vault's storage may still "+
+		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
 // remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder

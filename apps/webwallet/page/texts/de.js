@@ -677,6 +677,11 @@ export default {
   'error.gate.damaged':
     'Die Datei wurde unterwegs beschädigt, daher hat der Tresor sie nicht gespeichert. Versuchen Sie es erneut.',
   'error.gate.conflict': 'Der Tresor hat unter diesem Namen etwas anderes. Wählen Sie einen anderen Namen.',
+  'error.gate.unsafe-storage':
+    'Dieser Tresor kann den Ordner nicht sicher umziehen oder löschen. Wenden Sie sich an Ihren Tresoranbieter.',
+  'error.gate.files-remain':
+    'Der Ordner wurde entfernt, aber seine Dateien sind womöglich noch gespeichert. Bitten Sie Ihren Tresoranbieter, ' +
+    'sie zu löschen.',
   'error.gate.invitation':
     'Dieser Tresor nimmt neue Kundschaft nur mit gültigem Einladungscode an. Geben Sie Ihren ein oder wählen Sie einen ' +
     'anderen Tresor.',

@@ -179,7 +179,11 @@ paths:
     delete:
       operationId: deletePlace
       summary: Delete a place
-      description: Revokes the place's grants, and deletes the place and its files.
+      description: >-
+        Revokes the place's grants, and deletes the place and its files. A gate with an upstream tests that server first, as
+        it does before a move. It responds with `testing` until the test has ended, and with `unsafe-storage` if it must keep
+        the place. With `files-remain`, the place is deleted, but the upstream may still have its files. A repetition then
+        succeeds.
       security: [{token: [holder]}]
       parameters:
         - {name: path, in: query, required: true, description: The place's path., schema: {type: string}}
@@ -825,11 +829,11 @@ components:
               bad-signature, wrong-scope, invitation, blocked, quota]
           - {title: "404", enum: [not-found]}
           - {title: "405", enum: [method]}
-          - {title: "409", enum: [conflict, damaged, moving]}
+          - {title: "409", enum: [conflict, damaged, moving, unsafe-storage, files-remain]}
           - {title: "412", enum: [precondition]}
           - {title: "413", enum: [too-large]}
           - {title: "416", enum: [range]}
-          - {title: "429", enum: [rate, frequency]}
+          - {title: "429", enum: [rate, frequency, testing]}
           - {title: "500", enum: [internal]}
           - {title: "502", enum: [upstream, unverifiable]}
           - {title: "503", enum: [unavailable, country-unreachable, passport-moving, paused]}

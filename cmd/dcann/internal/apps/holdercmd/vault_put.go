@@ -234,12 +234,30 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 	return stored, nil
 }
 
+// storedByName is like stored for all uploads, but requests each file.
+func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, error) {
+	stored := map[*transfer]vault.Item{}
+	for _, t := range u.files {
+		response, err := u.vault.Get(ctx, u.place, t.Name)
+		if err == nil {
+			response.Body.Close()
+			stored[t] = vault.Item{Name: t.Name}
+		} else if !ofOneFile(err) {
+			return nil, err
+		}
+	}
+	return stored, nil
+}
+
 // confirmOverwriting asks before files are replaced at a vault that keeps no old versions.
 func (u *uploads) confirmOverwriting(ctx context.Context) error {
 	if u.replace || u.session.Yes || u.vault.Gate.Has(vault.FeatureDeleted) {
 		return nil
 	}
 	stored, err := u.stored(ctx, u.files)
+	if errors.Is(err, vault.UpstreamFailed) { // it may list no folders
+		stored, err = u.storedByName(ctx)
+	}
 	if err != nil || len(stored) == 0 {
 		return err
 	}
