@@ -135,7 +135,7 @@ function homeText(countryCode, vault, price) {
 export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) {
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
-  // There is no session yet. Reading a file needs only its store.
+  // There is no session yet. Reading a file needs only its store and its strands.
   const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map(), strands: [] }))
   let answers = {}
   const input = h('input', { type: 'file', multiple: true })
