@@ -627,7 +627,8 @@ export default {
   'error.gate.damaged': 'The file was damaged during upload, so it wasn’t saved. Try again.',
   'error.gate.conflict': 'That name is already in use in the vault. Choose another name.',
   'error.gate.unsafe-storage': 'This vault can’t safely move or delete the folder. Contact your vault provider.',
-  'error.gate.files-remain': 'The folder was removed, but its files may remain. Ask your vault provider to delete them.',
+  'error.gate.files-remain':
+    'The folder was removed, but its files may remain. Ask your vault provider to delete them.',
   'error.gate.invitation': 'This vault requires a valid invitation code. Enter your code or choose another vault.',
   'error.gate.blocked':
     'Your vault provider has restricted your account, so you can’t add anything new. Contact them to find out why. ' +
