@@ -29,3 +29,6 @@ export async function readText(jws, typ) {
     check: (multikey) => verify(multikey, header.alg, signature, utf8(input)),
   }
 }
+
+/** For each acceptance that no registry can have got from this process yet, a function that signs it again later. */
+export const unsent = new WeakMap()

@@ -1,7 +1,6 @@
 // The HTTP interface of a registry (openapi.yaml).
 import { verifyHistory } from './history.js'
-import { signText } from './jws.js'
-import { unsent } from './sign.js'
+import { signText, unsent } from './jws.js'
 import { readDisclosure, subjectOf } from './strands.js'
 
 const problems = 'https://dcann.org/problems/'

@@ -1,7 +1,7 @@
 // Operations and statements (FORMAT.md, "Operations" and "Statements"). Each function signs one, and returns
 // what Registry.submit takes. head is the record as it is now: what Registry.record, Registry.verified or a
 // function here returned. The last argument of an operation can give its time, { iat: registry.now() }.
-import { signText } from './jws.js'
+import { signText, unsent } from './jws.js'
 
 const now = () => Math.floor(Date.now() / 1000)
 
@@ -66,9 +66,6 @@ async function unusedSecond(strand, accepted) {
   recent.strands.set(strand, [...values, accepted])
   return recent.second
 }
-
-/** For each acceptance that no registry can have got from this process yet, a function that signs it again later. */
-export const unsent = new WeakMap()
 
 /**
  * A provider accepts a strand, or withdraws. keyId names key in the provider's record; strand is the digest.
