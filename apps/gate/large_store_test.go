@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -40,11 +41,15 @@ type countedReader struct {
 }
 
 func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	if prefix == "a/" && after == "" {
+	if prefix == "a/" && after == "" && !inPacedPass() {
 		r.scans.Add(1)
 	}
 	return r.Reader.Scan(prefix, after, fn)
 }
+
+// inPacedPass reports whether the caller is background work, such as the month's metering. That begins at any time after a start,
+// and does not delay it.
+func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal/passes.")) }
 
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.
 func onDirectory(t *testing.T) storeScene {
