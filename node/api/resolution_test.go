@@ -96,7 +96,7 @@ func TestRepresentations(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		holder, _ := f.passport()
+		holder, _, _ := f.passportWithProvider("https://vault.example/")
 		path := wire.PathIdentifiers + string(holder.id)
 		encoded := wire.PathIdentifiers + url.QueryEscape(string(holder.id))
 
