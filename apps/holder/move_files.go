@@ -171,6 +171,10 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	copiedBefore := was == want || c.unchanged && was == ""
 	if there == "" && !f.Damaged && copiedBefore {
 		if c.late {
+			// Another device may have left the file out, because only its download showed that it is corrupt.
+			if _, err := c.source.readDigest(ctx, f); err != nil {
+				return false, vanished(err)
+			}
 			c.withheld = append(c.withheld, f.Name)
 			return false, nil
 		}
