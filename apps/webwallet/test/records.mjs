@@ -40,7 +40,12 @@ const ranking = (totals) => ranked(totals).map(({ name, value }) => `${name}: ${
 
 test('an import counts new transactions, and those that resemble a stored one under another id', () => {
   const paid = (id, amount = '-3.20') => transaction(amount, { id })
-  const part = (source, ...records) => ({ shape: 'transaction', source, months: new Map([['2026-03', records]]) })
+  const part = (source, ...records) => ({
+    shape: 'transaction',
+    source,
+    idsByFile: [],
+    months: new Map([['2026-03', records]]),
+  })
 
   /**
    * Compares the parts of an export with a vault that has only the transaction "a". `fresh` counts the new records of
