@@ -238,9 +238,8 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	case len(reply) > peerrpc.MaxCall:
 		return nil, fmt.Errorf("the reply has more than %d bytes", peerrpc.MaxCall)
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
-		says := fmt.Sprintf("%.200s", reply)
-		why := cause.Status(response.StatusCode).Or(cause.InText(says))
-		return nil, why.Attach(fmt.Errorf("status %d: %s", response.StatusCode, says))
+		refusal := cause.Status(response.StatusCode).Errorf("status %d: %.200s", response.StatusCode, reply)
+		return nil, cause.AttachRemote(response.Header.Get(cause.Header), refusal)
 	}
 	return reply, nil
 }

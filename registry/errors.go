@@ -51,7 +51,7 @@ type Error struct {
 	// Lost is set for Unverifiable if a resolver has a good proof from a restored registry, which lacks a change that was proved before.
 	Lost bool
 
-	// Cause may tell a program more than Kind does. It is never sent.
+	// Cause may tell a program more than Kind does. Only its code is sent: see CauseCode.
 	Cause error
 
 	// RequestID is the ID under which the server has logged the request, if its response gave a valid one. It is not in Detail.
@@ -67,7 +67,11 @@ func (e *Error) Unwrap() error { return e.Kind }
 // Is reports whether the cause is target, for errors.Is.
 func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
-// As lets errors.As find the constant that Cause may hold for this module's own health reports. It finds nothing else.
+// CauseCode returns a stable code that says why the request has failed, such as "outcome-unknown" or "no-leader", or "".
+// The list of codes is open, and a missing code promises nothing.
+func (e *Error) CauseCode() string { return string(cause.Of(e)) }
+
+// As lets this module find the code in Cause. It finds nothing else.
 func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
 
 // KindOf returns the kind of err, and Internal for an error without one.
@@ -80,7 +84,7 @@ func KindOf(err error) Kind {
 
 // Errorf returns an *Error of this kind. It does not wrap the errors among args.
 func Errorf(k Kind, format string, args ...any) error {
-	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...), Cause: cause.Among(args...).Err()}
+	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...), Cause: cause.Among(args...)}
 }
 
 func invalid(format string, args ...any) error { return Errorf(Invalid, format, args...) }

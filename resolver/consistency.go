@@ -172,8 +172,8 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
 		l.zone.Behind() // triggers a refresh of the root zone, the signed list of all countries' keys
 	}
-	refusal = cause.Errorf("%w (if the registry was restored from a backup or has a new signing key, %s from the operator)",
-		refusal, cause.PhraseUntrustedLog)
+	refusal = cause.UntrustedLog.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
+		"get the new trust file from the operator)", refusal)
 
 	// Assume a restore if one of the country's trusted logs has the same host, and all of them have lower epochs.
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
@@ -188,7 +188,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	}
 
 	if restored {
-		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile, cause: cause.Of(refusal)}
+		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile, cause: cause.Among(refusal)}
 	}
 	return refusal
 }

@@ -21,8 +21,8 @@ import (
 // This file detects corrupt values in a Cache. Apart from answers, the resolver never deletes or overwrites a corrupt value.
 // It may be the only record that would reveal a rollback, so the operator has to decide.
 
-var errDamaged = cause.Errorf("the file %s: move it away to continue; "+
-	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records", cause.PhraseDamaged)
+var errDamaged = cause.FileDamaged.Errorf("the file is damaged: move it away to continue; " +
+	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records")
 
 // checksumMember starts the last JSON field of a value in Logs. Without a checksum, a flipped digit in a stored
 // checkpoint would be blamed on the registry. The field is optional, because earlier releases neither write nor read

@@ -64,7 +64,7 @@ type Error struct {
 
 	partial     bool // the country has proved the record, and only a provider's proof has failed
 	rateLimited bool // the node's rate limit was refusing requests
-	cause       cause.Cause
+	cause       error
 }
 
 func (e *Error) Error() string { return e.Detail }
@@ -72,8 +72,12 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
 
-// As exposes the error's cause to this module's health reports. It matches no other target.
-func (e *Error) As(target any) bool { return cause.As(e.cause.Err(), target) }
+// CauseCode returns a stable code that says why the lookup has failed, such as "timeout" or "no-leader", or "". The list of codes
+// is open, and a missing code promises nothing.
+func (e *Error) CauseCode() string { return string(cause.Of(e)) }
+
+// As exposes the error's cause to this module. It matches no other target.
+func (e *Error) As(target any) bool { return cause.As(e.cause, target) }
 
 // refusals maps each Kind to the registry.Kind that a server reports for it.
 var refusals = map[Kind]registry.Kind{
@@ -89,7 +93,7 @@ func (e *Error) Refusal() *registry.Error {
 		country = e.Country
 	}
 	return &registry.Error{
-		Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost, Country: country, Cause: e.cause.Err(),
+		Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost, Country: country, Cause: e.cause,
 	}
 }
 
@@ -105,7 +109,7 @@ func classify(err error) *Error {
 		return e
 	}
 
-	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.Of(err)}
+	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.Among(err)}
 	e.Lie, _ = errors.AsType[*audit.MisbehaviourError](err)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok {
 		e.RequestID = refusal.RequestID

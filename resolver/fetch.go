@@ -221,12 +221,12 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, reg Registr
 			return transport.Failed
 		}
 
-		if e.cause == cause.Timeout && attempt.Err() != nil && try.Err() == nil {
+		if cause.Of(e) == cause.Timeout && attempt.Err() != nil && try.Err() == nil {
 			e.Detail += ": the limit for one node is " + reg.timeout(&f.options).String()
 		}
 		if e.Kind == Unreachable && (errors.Is(err, registry.Quota) || node.IsRateLimited()) {
 			e.rateLimited = true
-			e.cause = e.cause.Or(cause.Status(http.StatusTooManyRequests))
+			e.cause = cause.Among(e.cause, cause.Status(http.StatusTooManyRequests))
 			e.Detail += "; " + rateLimitCause
 		}
 

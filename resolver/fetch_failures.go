@@ -100,8 +100,13 @@ func admissionError(country registry.Country, err error) *Error {
 	return e
 }
 
+// timeoutf returns the error of an outage. Its cause is a timeout, unless an argument has a more specific one.
+func timeoutf(format string, args ...any) *Error {
+	return errorf(Unreachable, "%v", cause.Timeout.Errorf(format, args...))
+}
+
 func timeoutError(country registry.Country) *Error {
-	return errorf(Unreachable, "no node of country %s has answered %s", country, cause.PhraseInTime)
+	return timeoutf("no node of country %s has answered in time", country)
 }
 
 // unfinishedError is the error for a caller that gives up while its fetch still runs. The nodes may not be at fault.
@@ -109,11 +114,10 @@ func (f *fetcher) unfinishedError(country registry.Country, reg Registry) *Error
 	for _, url := range reg.Nodes {
 		node := f.transportOf(country).Node(url)
 		if node.IsRateLimited() {
-			return errorf(Unreachable, "cannot get a proof from country %s %s, because %s", country, cause.PhraseInTime, rateLimitCause)
+			return timeoutf("cannot get a proof from country %s in time, because %s", country, rateLimitCause)
 		}
 		if err := node.Obstacle(); err != nil {
-			return errorf(Unreachable, "cannot reach country %s %s, because %v%s",
-				country, cause.PhraseInTime, outbound.Blame(err), errtext.CauseSuffix(err))
+			return timeoutf("cannot reach country %s in time, because %v%s", country, outbound.Blame(err), errtext.CauseSuffix(err))
 		}
 	}
 	return timeoutError(country)

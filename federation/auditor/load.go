@@ -160,8 +160,8 @@ func (m *mirror) load(ctx context.Context) error {
 	if errors.Is(err, errBadLeaves) {
 		_ = m.state.Discard() // it may have been built from those leaves; if this fails, the next load finds it damaged
 		m.setActivity(0)
-		return m.errOwnFiles(cause.Errorf("the auditor's file %s %s or was replaced: %v",
-			m.dir.File(leavesFile), cause.PhraseDamaged, err))
+		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
+			m.dir.File(leavesFile), err))
 	}
 	if err != nil {
 		return err

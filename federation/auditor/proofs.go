@@ -46,8 +46,8 @@ func (m *mirror) compareLocally(c proof.Checkpoint) error {
 // errDamagedLeaves is the error for a proof that the stored leaves no longer give. It does not end the audit, since the state
 // is intact, and RecheckLeaves repairs the leaves.
 func (m *mirror) errDamagedLeaves(near int64) error {
-	return cause.Errorf("the auditor's file %s %s near log entry %d: check the disk",
-		m.dir.File(leavesFile), cause.PhraseDamaged, near)
+	return cause.FileDamaged.Errorf("the auditor's file %s is damaged near log entry %d: check the disk",
+		m.dir.File(leavesFile), near)
 }
 
 // finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends

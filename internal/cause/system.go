@@ -41,9 +41,9 @@ var alerts = map[tls.AlertError]Cause{
 
 // MayPass reports whether the operating system has refused a call, as with too many open files, a missing permission or an I/O
 // error. That says nothing about the stored data, so the message must not advise a reset, a restore or a deletion. A missing file
-// is not such an error.
+// is not such an error, and neither is a refusal that another server reports.
 func MayPass(err error) bool {
-	switch Of(err) { // also finds the cause of an error that was flattened into a message
+	switch Among(err) { // also finds the cause of an error that was flattened into a message
 	case DiskFull, DiskQuota, ReadOnlyDisk, PermissionDenied, NotPermitted, DiskError, TooManyFiles:
 		return true
 	}

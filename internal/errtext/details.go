@@ -20,6 +20,33 @@ func Public(message string) string {
 	return public
 }
 
+// Private adds details that only the operator may see, such as a host or a path. The result has the text of err, and wraps it.
+// Formatting it with %w keeps the details, and flattening it drops them.
+func Private(err error, details ...string) error { return &private{err, details} }
+
+type private struct {
+	err     error
+	details []string
+}
+
+func (p *private) Error() string { return p.err.Error() }
+func (p *private) Unwrap() error { return p.err }
+
+// Details returns what Private has added to err and to the errors that it wraps.
+func Details(err error) (all []string) {
+	switch err := err.(type) {
+	case *private:
+		return append(Details(err.err), err.details...)
+	case interface{ Unwrap() error }:
+		return Details(err.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, wrapped := range err.Unwrap() {
+			all = append(all, Details(wrapped)...)
+		}
+	}
+	return all
+}
+
 // List collects the errors of several servers for one message. The zero value is empty.
 type List struct{ items, details []string }
 

@@ -12,7 +12,7 @@ import (
 
 // Cause returns the cause of err in fixed words, which name no path, host or person. It returns "" for nil, and for an error
 // without a cause. Package cause says how an error gets one.
-func Cause(err error) string { return string(cause.Of(err)) }
+func Cause(err error) string { return cause.Of(err).Error() }
 
 // CauseOrLog is Cause for an error that was logged. For an unknown cause it refers to the log.
 func CauseOrLog(err error) string { return cmp.Or(Cause(err), "the log says why") }
@@ -27,8 +27,8 @@ func CauseSuffix(err error) string {
 
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// ForOperator returns the whole text of err, without credentials in URLs, and without DIDs. Those would reveal which people
-// were looked up.
+// ForOperator returns the text of err with its Details, but without credentials in URLs, and without DIDs. Those would
+// reveal which people were looked up.
 func ForOperator(err error) string {
-	return identifiers.ReplaceAllString(outbound.Redact(err.Error()), "a record")
+	return identifiers.ReplaceAllString(outbound.Redact(WithDetails(err.Error(), Details(err)...)), "a record")
 }

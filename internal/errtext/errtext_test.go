@@ -63,9 +63,9 @@ func askRegistry(t *testing.T, base string, transport http.RoundTripper) error {
 	return failure(c.Registry(t.Context()))
 }
 
-// nodeSays returns the error for a node's or a resolver's 503 with this detail.
-func nodeSays(t *testing.T, detail string) error {
-	body := fmt.Sprintf(`{"type":"%sunavailable","status":503,"detail":%q}`, wire.ProblemBase, detail)
+// nodeSays returns the error for a node's or a resolver's 503 with this detail and cause.
+func nodeSays(t *testing.T, detail, code string) error {
+	body := fmt.Sprintf(`{"type":"%sunavailable","status":503,"detail":%q,"cause":%q}`, wire.ProblemBase, detail, code)
 	return askRegistry(t, started(reply(t, 503, body, "Content-Type", wire.TypeProblem)), nil)
 }
 
@@ -184,27 +184,15 @@ func responseErrors(t *testing.T) []causeCase {
 	}
 }
 
-// remoteErrors has the words of released servers, which arrive as text.
-func remoteErrors(t *testing.T) (all []causeCase) {
-	for detail, want := range map[string]string{
-		"node n1 sees no leader: a majority of the voters must be running":         "its node has no leader",
-		"leadership was not confirmed in time":                                     "no answer in time",
-		"node n2 cannot be reached: dial tcp 10.0.0.2:7500: i/o timeout":           "no answer in time",
-		`node n1 knows no member named "n4"`:                                       "it does not know this node as a member",
-		"node n1 is not accepting connections for calls at the moment":             "it is starting or stopping",
-		"too many connections: node n1 has 1024":                                   "too many connections",
-		"dial node n2: its address is not known":                                   "its address is not known",
-		"the registry's disk is full or fails (no space left on device)":           "no space left on device",
-		"cannot reach registry https://r.example, because the proxy has failed":    "this machine's proxy has failed",
-		"the registry's signed timestamp (seal) is too old":                        "its seal is too old, or this machine's clock is ahead",
-		"the file is damaged: move it away to continue":                            "a file is damaged",
-		"registry https://r.example answered 502 Bad Gateway with no media type":   "status 502",
-		"this node's data may be too old for a bounded read: try again, or ask n2": "",
-		"get the new trust file from the operator":                                 "its log or key is not trusted here: get the new trust file, or a newer root zone",
-	} {
-		all = append(all, causeCase{nodeSays(t, detail), want})
+// remoteErrors has the causes that a server sends. Its words count for nothing.
+func remoteErrors(t *testing.T) []causeCase {
+	return []causeCase{
+		{nodeSays(t, "other words", "no-leader"), "its node has no leader"},
+		{nodeSays(t, "other words", "disk-full"), "no space left on device"},
+		{nodeSays(t, "other words", "status-502"), "status 502"},
+		{nodeSays(t, "other words", "of-a-later-release"), ""},
+		{nodeSays(t, "Just in time Ltd has no leader: connection refused, status 502", ""), ""},
 	}
-	return all
 }
 
 // reworded is an error with another message.

@@ -86,8 +86,8 @@ func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
 		why := cause.Of(err) // err names the socket
-		return nil, why.Attach(fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
-			cmp.Or(string(why), "cannot connect")))
+		return nil, why.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
+			cmp.Or(why.Error(), "cannot connect"))
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })

@@ -21,15 +21,15 @@ func (e ProxyError) Error() string { return e.Err.Error() }
 func (e ProxyError) Unwrap() error { return e.Err }
 
 // errTunnel marks a failure that may lie beyond the proxy, such as a server that is down.
-var errTunnel = cause.Errorf("%s", cause.PhraseNoTunnel)
+var errTunnel = cause.ProxyNoTunnel.Errorf("the proxy has not opened a tunnel")
 
 // ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
 var ErrProxyTimeout = fmt.Errorf("%w in time", errTunnel)
 
 // The results of Blame.
 var (
-	errBlameTunnel = cause.Errorf("the connection through %s", cause.PhraseProxyFailed)
-	errBlameProxy  = cause.Errorf("%s", cause.PhraseProxyFailed)
+	errBlameTunnel = cause.ProxyFailed.Errorf("the connection through the proxy has failed")
+	errBlameProxy  = cause.ProxyFailed.Errorf("the proxy has failed")
 	errBlameDNS    = errors.New("DNS has failed")
 )
 
@@ -59,7 +59,7 @@ func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, respon
 	if response.StatusCode >= http.StatusInternalServerError {
 		return fmt.Errorf("%w to %s, and reports status %d", errTunnel, request.Host, response.StatusCode)
 	}
-	return ProxyError{cause.Errorf("%s %s with status %d", cause.PhraseProxyRefuses, request.Host, response.StatusCode)}
+	return ProxyError{cause.ProxyRefuses.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
 }
 
 // Awaiting says what a dial waits for, until done is called. Under Failover, a request that times out meanwhile wraps onTimeout.

@@ -59,7 +59,7 @@ func (d *Disk) Configure(o *pebble.Options) {
 			}
 		},
 		DataCorruption: func(i pebble.DataCorruptionInfo) {
-			d.recordDamage(cause.Errorf("the state's file %s %s: %v", i.Path, cause.PhraseDamaged, PlainError(i.Details)))
+			d.recordDamage(cause.FileDamaged.Errorf("the state's file %s is damaged: %v", i.Path, PlainError(i.Details)))
 		},
 		FlushEnd: func(i pebble.FlushInfo) {
 			if i.Err == nil {

@@ -70,8 +70,8 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 		return h, err
 	}
 	if diverged {
-		return h, peerrpc.Unavailable("the registry has had %s since its restore or recovery: wait until it is ready",
-			cause.PhraseNoLeader)
+		return h, cause.NoLeader.Attach(
+			peerrpc.Unavailable("the registry has had no leader since its restore or recovery: wait until it is ready"))
 	}
 
 	for {

@@ -209,6 +209,6 @@ func (l *leadership) explainNoLeader(err error) error {
 	if l.raft.LeaderName() != "" {
 		return err
 	}
-	return peerrpc.Unavailable("node %s sees %s: a majority of the voters must be running and connected; "+
-		"nothing was written, try again", l.cfg.Name, cause.PhraseNoLeader)
+	return cause.NoLeader.Attach(peerrpc.Unavailable("node %s sees no leader: a majority of the voters must be running and "+
+		"connected; nothing was written, try again", l.cfg.Name))
 }

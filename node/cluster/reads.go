@@ -66,7 +66,7 @@ func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, err
 	case <-round.done:
 		return round.index, round.err
 	case <-ctx.Done():
-		return 0, peerrpc.Unavailable("leadership was not confirmed %s", cause.PhraseInTime)
+		return 0, cause.Timeout.Attach(peerrpc.Unavailable("leadership was not confirmed in time"))
 	case <-r.life.Closing():
 		return 0, lifecycle.ErrClosing
 	}
@@ -83,8 +83,8 @@ func (r *reads) WaitIndex(ctx context.Context, index uint64) error {
 	case errors.Is(err, context.Canceled):
 		return peerrpc.Unavailable("the wait for index %d was given up", index)
 	}
-	return peerrpc.Unavailable("this node has applied index %d: expected %d, which did not come %s",
-		r.machine.Applied(), index, cause.PhraseInTime)
+	return cause.Timeout.Attach(peerrpc.Unavailable("this node has applied index %d: expected %d, which did not come in time",
+		r.machine.Applied(), index))
 }
 
 // serveRounds runs one round after another, until the node closes. findIndex returns the read index of a round.

@@ -183,9 +183,12 @@ func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
 	}
 }
 
-// encodeRefusal returns answerNo with the reason, truncated to 255 bytes.
+// encodeRefusal returns answerNo with the reason, truncated to 255 bytes. A reason that has a cause begins with its code.
 func encodeRefusal(reason error) []byte {
 	text := reason.Error()
+	if why := cause.Of(reason); why != "" {
+		text = string(why) + ": " + text
+	}
 	text = text[:min(len(text), 255)]
 	return append([]byte{answerNo, byte(len(text))}, text...)
 }

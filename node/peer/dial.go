@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/internal/cause"
@@ -128,9 +129,18 @@ func readAnswer(conn io.Reader) error {
 		if _, err := io.ReadFull(conn, reason); err != nil {
 			return fmt.Errorf("the peer refused the connection without a reason: %w", err)
 		}
-		return cause.InText(string(reason)).Attach(fmt.Errorf("it refused: %q", reason))
+		return decodeRefusal(string(reason))
 	}
 	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' (accepted) or '-' (refused)", answer[0])
+}
+
+// decodeRefusal reads what encodeRefusal wrote. A reason need not begin with a code.
+func decodeRefusal(reason string) error {
+	code, text, _ := strings.Cut(reason, ": ")
+	if cause.Remote(code) == nil {
+		text = reason
+	}
+	return cause.AttachRemote(code, fmt.Errorf("it refused: %q", text))
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in
@@ -148,7 +158,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			}
 			where, ok := address(name)
 			if !ok {
-				return nil, cause.Errorf("dial node %s: %s", name, cause.PhraseAddressUnknown)
+				return nil, cause.AddressUnknown.Errorf("dial node %s: its address is not known", name)
 			}
 
 			// net/http does not cancel a dial together with its request, since another request may use the connection.

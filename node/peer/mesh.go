@@ -206,7 +206,7 @@ func (m *Mesh) Close() error {
 	return err
 }
 
-var errFull = cause.Errorf("%s", cause.PhraseTooManyConnections)
+var errFull = cause.TooManyConnections.Errorf("too many connections")
 
 // add starts to track a connection. After an error, the caller must close conn. If another unauthenticated connection must
 // make room for this one, it is returned as evicted, and the caller must close it.
@@ -237,7 +237,7 @@ func (m *Mesh) assign(l *link, k kind) (to *layer, opened <-chan struct{}, err e
 	}
 	switch {
 	case to == nil:
-		return nil, m.opened, cause.Errorf("node %s %s for %s at the moment", m.config.Name, cause.PhraseNotAccepting, k)
+		return nil, m.opened, cause.NotAccepting.Errorf("node %s is not accepting connections for %s at the moment", m.config.Name, k)
 	case m.count[k] >= m.config.MaxConns:
 		return nil, nil, fmt.Errorf("%w: node %s has %d connections for %s, which is its limit", errFull, m.config.Name, m.count[k], k)
 	}

@@ -105,7 +105,7 @@ func (m *Mesh) refuseOutsider(name string, k kind) error {
 	if wasMember {
 		advice = "if it was removed, stop it; " + advice
 	}
-	err := cause.Errorf("node %s %s %q: %s", m.config.Name, cause.PhraseNotMember, name, advice)
+	err := cause.NotMember.Errorf("node %s knows no member named %q: %s", m.config.Name, name, advice)
 
 	first, _ := m.outsiders.LoadOrStore(name, time.Now())
 	isExpected := k == kindCalls || wasMember

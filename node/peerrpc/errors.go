@@ -17,7 +17,7 @@ const RetryAfter = time.Second
 // Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
 func Unavailable(format string, args ...any) error {
 	return &registry.Error{
-		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.Among(args...).Err(),
+		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.Among(args...),
 	}
 }
 

@@ -87,6 +87,7 @@ type Problem struct {
 	NotWritten bool             `cbor:"6,keyasint,omitempty"` // the error is ErrNoLeader
 	Stranger   bool             `cbor:"7,keyasint,omitempty"` // the error is ErrCallerNotMember
 	Twin       bool             `cbor:"8,keyasint,omitempty"` // the error is ErrTwin: two processes use one node name
+	Cause      string           `cbor:"9,keyasint,omitempty"` // the code of a cause.Cause
 }
 
 // ProblemOf converts err to its wire form. It returns nil for nil.
@@ -98,6 +99,7 @@ func ProblemOf(err error) *Problem {
 	p := &Problem{
 		Kind:       registry.KindOf(err),
 		Detail:     err.Error(),
+		Cause:      string(cause.Of(err)),
 		NotWritten: errors.Is(err, ErrNoLeader),
 		Stranger:   errors.Is(err, ErrCallerNotMember),
 		Twin:       errors.Is(err, ErrTwin),
@@ -123,7 +125,7 @@ func (p *Problem) Err() error {
 		return ErrTwin
 	}
 	return &registry.Error{
-		Kind: p.Kind, Detail: p.Detail, Head: p.Head, Country: p.Country, RetryAfter: p.RetryAfter, Cause: cause.InText(p.Detail).Err(),
+		Kind: p.Kind, Detail: p.Detail, Head: p.Head, Country: p.Country, RetryAfter: p.RetryAfter, Cause: cause.Remote(p.Cause),
 	}
 }
 

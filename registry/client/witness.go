@@ -68,11 +68,10 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		kind = registry.Unavailable
 	}
 
-	says := fmt.Sprintf("%.300s", bytes.TrimSpace(text))
 	refusal := &registry.Error{
 		Kind:      kind,
-		Detail:    fmt.Sprintf("%s answered with status %d: %q", shown, res.StatusCode, says),
-		Cause:     cause.Status(res.StatusCode).Or(cause.InText(says)).Err(),
+		Detail:    fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text)),
+		Cause:     cause.Among(cause.Remote(res.Header.Get(cause.Header)), cause.Status(res.StatusCode)),
 		RequestID: httpheader.RequestIDIn(res.Header),
 	}
 	if kind == registry.Unavailable {

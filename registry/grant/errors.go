@@ -52,7 +52,7 @@ type Error struct {
 	Exp        int64         // if Expired: the grant's expiry, in seconds since 1970; 0 if unknown
 	Ended      bool          // for a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
 
-	// Cause is for this module's own health reports. It is never sent, and errors.Is ignores it.
+	// Cause holds the code that CauseCode returns. errors.Is ignores it.
 	Cause error
 
 	// RequestID is the ID under which the gate has logged the request, if its response gave a valid one. It is not in Detail.
@@ -64,12 +64,16 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the reason, for errors.Is.
 func (e *Error) Unwrap() error { return e.Reason }
 
-// As lets errors.As find the constant in Cause. It does not match anything else.
+// CauseCode returns a stable code that says why the request has failed, such as "disk-full", or "". The list of codes is open,
+// and a missing code promises nothing.
+func (e *Error) CauseCode() string { return string(cause.Of(e)) }
+
+// As lets this module find the code in Cause. It does not match anything else.
 func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
 
 // Errorf returns an *Error with this reason.
 func Errorf(r Reason, format string, args ...any) *Error {
-	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...), Cause: cause.Among(args...).Err()}
+	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...), Cause: cause.Among(args...)}
 }
 
 // ReasonOf returns the reason of err, or "" if it has none.

@@ -212,13 +212,13 @@ func wrong(format string, args ...any) error {
 // Some errors of kind Unverifiable also wrap one of these reasons.
 var (
 	// ErrStale says that the seal was signed and cosigned, but more than MaxAge ago.
-	ErrStale = cause.Errorf("the registry's signed timestamp %s", cause.PhraseSealTooOld)
+	ErrStale = cause.SealTooOld.Errorf("the registry's signed timestamp (seal) is too old")
 
 	// ErrFewer says that a proof has fewer entries than were proved before.
 	ErrFewer = errors.New("the proof shows fewer log entries for the same item than an earlier proof did")
 
 	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
-	ErrNoQuorum = cause.Errorf("%s", cause.PhraseNoQuorum)
+	ErrNoQuorum = cause.NoQuorum.Errorf("the checkpoint lacks cosignatures from witnesses")
 
 	// ErrNotAdmitted says that the policy in force has a key which the verifier's root zone lacks.
 	ErrNotAdmitted = errors.New("the registry's policy has a key that the root zone lacks")

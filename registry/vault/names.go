@@ -1,7 +1,6 @@
 package vault
 
 import (
-	"errors"
 	"net/url"
 	"regexp"
 	"strings"
@@ -98,7 +97,7 @@ func replaceBeforeHex(name, old, with string) string {
 func plain(s string) string { return strings.Map(visible, s[:min(len(s), 600)]) }
 
 // plainError is plain for an error that may quote a stranger. It keeps only the cause.
-func plainError(err error) error { return cause.Of(err).Attach(errors.New(plain(err.Error()))) }
+func plainError(err error) error { return cause.Of(err).Errorf("%s", plain(err.Error())) }
 
 func visible(c rune) rune {
 	if unsafe(c) {

@@ -108,6 +108,7 @@ type Problem struct {
 	Description string `json:"error_description,omitzero"`
 
 	Reason     grant.Reason `json:"reason,omitzero"`
+	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds, as in the header Retry-After
 	Provider   registry.ID  `json:"provider,omitzero"`   // replaced
 	Successor  grant.Name   `json:"successor,omitzero"`  // replaced
@@ -123,11 +124,10 @@ func (p Problem) err(status int) *grant.Error {
 		e.Reason = cmp.Or(ReasonOf(status), Unreachable)
 	}
 
-	why := cause.InText(e.Detail)
+	e.Cause = cause.Remote(p.Cause)
 	if e.Reason == Damaged {
-		why = why.Or(cause.FileDamaged)
+		e.Cause = cause.Among(e.Cause, cause.FileDamaged)
 	}
-	e.Cause = why.Err()
 
 	if e.Detail == "" {
 		e.Detail = "the vault answered: " + http.StatusText(status)

@@ -102,6 +102,7 @@ type Problem struct {
 	Title      string           `json:"title"`
 	Status     int              `json:"status"`
 	Detail     string           `json:"detail,omitzero"`
+	Cause      string           `json:"cause,omitzero"`    // see registry.Error.CauseCode; never with the kind internal
 	Instance   string           `json:"instance,omitzero"` // urn:request: + the request's ID
 	Head       registry.OpID    `json:"head,omitzero"`
 	Country    registry.Country `json:"country,omitzero"`
@@ -121,6 +122,7 @@ func ProblemOf(err error) Problem {
 	case errors.As(err, &own) && own.Kind != registry.Internal:
 		p := problemOfKind(own.Kind)
 		p.Detail = err.Error()
+		p.Cause = string(cause.Of(err))
 		p.Head = own.Head
 		p.Country = own.Country
 		p.After = own.After
@@ -165,15 +167,15 @@ func (p Problem) Err() *registry.Error {
 	}
 
 	detail := cmp.Or(p.Detail, p.Title)
-	why := cause.InText(detail)
+	why := cause.Remote(p.Cause)
 	if detail == "" {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
-		why = cause.Status(p.Status)
+		why = cause.Among(why, cause.Status(p.Status))
 	}
 
 	return &registry.Error{
 		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
-		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why.Err(), RequestID: httpheader.RequestIDInURN(p.Instance),
+		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why, RequestID: httpheader.RequestIDInURN(p.Instance),
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }
@@ -214,8 +216,8 @@ func decodeProblem(status int, header http.Header, body []byte) (p Problem, unre
 		return Problem{Status: status}, Foreign(status, header, TypeProblem)
 	}
 	if err := json.Unmarshal(body, &p); err != nil {
-		return Problem{Status: status}, fmt.Sprintf("%s %d %s with a problem document that cannot be read: %v",
-			cause.PhraseAnswered, status, http.StatusText(status), err)
+		return Problem{Status: status}, fmt.Sprintf("answered %d %s with a problem document that cannot be read: %v",
+			status, http.StatusText(status), err)
 	}
 
 	p.Status = status // the HTTP status takes precedence (RFC 9457, section 3.1.3)
@@ -228,8 +230,8 @@ func Foreign(status int, header http.Header, expected string) string {
 	if given := mediaType(header.Get("Content-Type")); given != "" {
 		what = fmt.Sprintf("%.60q", given)
 	}
-	return fmt.Sprintf("%s %d %s with %s: expected %s, so this is a proxy or another web server, not a registry",
-		cause.PhraseAnswered, status, http.StatusText(status), what, expected)
+	return fmt.Sprintf("answered %d %s with %s: expected %s, so this is a proxy or another web server, not a registry",
+		status, http.StatusText(status), what, expected)
 }
 
 // mediaType returns the media type in a Content-Type header, without parameters and in lower case.

@@ -38,7 +38,7 @@ type faults struct {
 
 // noteDamage is pebble.EventListener.DataCorruption.
 func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
-	f.damage.Store(new(cause.Errorf("%s %s: stop the resolver; %s", filepath.Base(i.Path), cause.PhraseDamaged, damageAdvice)))
+	f.damage.Store(new(cause.FileDamaged.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), damageAdvice)))
 }
 
 // checkReadable returns why look-ups fail to read the store, or nil.

@@ -44,6 +44,7 @@ type Problem struct {
 	Status     int          `json:"status"`
 	Detail     string       `json:"detail"`
 	Reason     grant.Reason `json:"reason"`
+	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; never with the reason internal
 	Temporary  bool         `json:"temporary"`           // the same request may succeed later, without anybody's consent
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds
 }

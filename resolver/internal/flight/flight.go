@@ -105,7 +105,7 @@ func (f *Flight[T]) Start(r *Runner) *Flight[T] {
 }
 
 // ErrUnfinished is the error of Wait if the caller's context ends first. The work continues.
-var ErrUnfinished = cause.Errorf("the work has not finished %s", cause.PhraseInTime)
+var ErrUnfinished = cause.Timeout.Errorf("the work has not finished in time")
 
 // Wait returns the result, or ErrUnfinished.
 func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {

@@ -19,7 +19,7 @@ const (
 // The errors of Limits.
 var (
 	ErrQueueFull = errors.New("too many fetches are waiting")
-	ErrBusy      = cause.Errorf("other fetches have not finished %s", cause.PhraseInTime)
+	ErrBusy      = cause.Timeout.Errorf("other fetches have not finished in time")
 )
 
 // Limits bounds the requests that a resolver sends to one country, and the memory of their responses.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/startup"
@@ -95,7 +94,7 @@ func (r *Replication) check() error {
 		s := r.stream(raft.ServerID(name), term)
 		since := s.unansweredSince.Load()
 		if since != nil && time.Since(*since) > r.StallTimeout {
-			stalled.Add(name, withCause(s.lastErr.Get()))
+			stalled.Add(name, s.lastErr.Get())
 		}
 	}
 
@@ -104,12 +103,4 @@ func (r *Replication) check() error {
 	}
 	return fmt.Errorf("node %s gets no response to its Raft entries: check the MTU of the network between the nodes, "+
 		"and the disks of the voters %s", r.Name, stalled.String())
-}
-
-// withCause attaches a cause to an error of Raft's transport, which flattens its own errors and those of the other node.
-func withCause(err error) error {
-	if err == nil {
-		return nil
-	}
-	return cause.InText(err.Error()).Attach(err)
 }
