@@ -34,6 +34,9 @@ func Status(code int) Cause {
 	return Cause(statusPrefix + strconv.Itoa(code))
 }
 
+// IsStatus reports whether c is a result of Status.
+func (c Cause) IsStatus() bool { return strings.HasPrefix(string(c), statusPrefix) }
+
 // All returns every cause except the statuses, in order of rank.
 func All() (all []Cause) {
 	for _, row := range table {

@@ -23,7 +23,7 @@ own-authority-untrusted own-certificate-refused no-https only-https proxy-unreac
 proxy-no-tunnel proxy-failed no-such-host dns-failed address-not-public connection-refused
 connection-reset no-route network-unreachable timeout stopping overloaded not-member not-accepting
 too-many-connections address-unknown redirect web-page no-witness-quorum seal-too-old no-leader
-untrusted-log rate-limit creation-limit strand-limit`
+untrusted-log rate-limit creation-limit record-limit strand-limit`
 
 func TestPublishedCodesStay(t *testing.T) {
 	for code := range strings.FieldsSeq(published + " status-502") {

@@ -73,6 +73,7 @@ const (
 const (
 	RateLimit     Cause = "rate-limit"
 	CreationLimit Cause = "creation-limit"
+	RecordLimit   Cause = "record-limit"
 	StrandLimit   Cause = "strand-limit"
 )
 
@@ -135,6 +136,7 @@ var table = []struct {
 
 	{RateLimit, "its rate limit was reached"},
 	{CreationLimit, "its limit on new records was reached"},
+	{RecordLimit, "the limit on changes of one record was reached"},
 	{StrandLimit, "the limit on strands was reached"},
 
 	{FileDamaged, "a file is damaged"},

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync/atomic"
 
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/silence"
@@ -24,19 +23,18 @@ type call struct {
 	typ    string // media type of body
 	accept string
 	form   form
-	limit  int64         // of the answer, in bytes; 0 for a stream
-	tries  *atomic.Int32 // counts the tries; may be nil
-	writes bool          // the request changes the registry
-	waits  *wire.Cursor  // the min_index in path; nil: none
-	plain  bool          // the answer is mostly hashes and signatures: on a quick line, compressing it takes more time than it saves
-	live   bool          // the stream has heartbeats
-	opened func()        // called when a stream begins, before its first line; may be nil
+	limit  int64        // of the answer, in bytes; 0 for a stream
+	writes *writeTries  // set if the request changes the registry
+	waits  *wire.Cursor // the min_index in path; nil: none
+	plain  bool         // the answer is mostly hashes and signatures: on a quick line, compressing it takes more time than it saves
+	live   bool         // the stream has heartbeats
+	opened func()       // called when a stream begins, before its first line; may be nil
 }
 
 func get(path string) call { return call{method: http.MethodGet, path: path, accept: wire.TypeJSON} }
 
 func post(path, typ string, body []byte) call {
-	return call{method: http.MethodPost, path: path, typ: typ, body: body, accept: wire.TypeJSON, writes: true}
+	return call{method: http.MethodPost, path: path, typ: typ, body: body, accept: wire.TypeJSON, writes: new(writeTries)}
 }
 
 // expecting sets the form of the answer, and its greatest size.
@@ -69,14 +67,21 @@ func (c *Client) read(path string) call {
 
 // open makes the request once. It returns only answers that have succeeded. The caller closes the body.
 func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
-	if r.tries != nil {
-		r.tries.Add(1)
+	if r.writes == nil {
+		return c.exchange(ctx, r)
 	}
-	if r.writes && len(c.baseURLs.urls) > 1 {
+
+	if len(c.baseURLs.urls) > 1 {
 		stopPinging := c.ping(ctx, r.base, r.alive)
 		defer stopPinging()
 	}
+	ctx, record := r.writes.begin(ctx)
+	res, err := c.exchange(ctx, r)
+	record(err)
+	return res, err
+}
 
+func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 	res, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err

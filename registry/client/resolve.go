@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
@@ -349,7 +350,7 @@ func (b *resolveBatch) pendingRefusal() *registry.Error {
 	}
 
 	if wait, limited := waits[http.StatusTooManyRequests]; limited {
-		return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
+		return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
 			Detail: "batch: the server limits the rate of lookups from this address, and has not answered all identifiers"}
 	}
 	return &registry.Error{Kind: registry.Unavailable, RetryAfter: waits[http.StatusServiceUnavailable],

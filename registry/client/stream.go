@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry"
@@ -28,7 +29,7 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	r.base = nodes.urls[nodes.last]
 	r.form = f
 
-	if r.writes {
+	if r.writes != nil {
 		c.wrote(res.Header)
 	}
 	noteFreshness(ctx, res.Header)
@@ -118,7 +119,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 // instead.
 func givenUp(ctx context.Context, r call, err error) error {
 	if silent, ok := errors.AsType[silence.Error](context.Cause(ctx)); ok && err != nil {
-		return noAnswer{registry.Errorf(registry.Unavailable, "registry %s: %v", outbound.Shown(r.base), silent)}
+		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.Shown(r.base), silent)
 	}
 	return err
 }

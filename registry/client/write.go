@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
-	"sync/atomic"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -17,8 +17,7 @@ import (
 //
 // Known is true if the registry already had the object, so that nothing changed. Index is the Raft index from
 // which every node shows the object; this client's reads wait for that index. Tries is how often the request
-// was sent, and is set beside an error, too. After several tries, an error of kind Quota does not prove that
-// nothing was stored: an earlier try may have succeeded.
+// was sent, and is set beside an error, too.
 type Result struct {
 	wire.Submitted
 	Known bool        `json:"-"`
@@ -27,8 +26,8 @@ type Result struct {
 }
 
 // Submit sends a signed object: an operation or a statement. Sending the same object again gives the same
-// result. The error's kind can be any of package registry. Unavailable may also mean that the outcome is unknown;
-// submitting again finds it out.
+// result. The error's kind can be any of package registry. If any try may have stored the object, the error's
+// CauseCode is "outcome-unknown", whatever the last try's kind. Submitting again finds it out.
 func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
 	how := wire.SubmissionOf(object)
 	return c.submit(ctx, post(how.Path, how.Type, object))
@@ -36,11 +35,10 @@ func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
 
 func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	var done Result
-	r.tries = new(atomic.Int32)
 	res, err := c.do(ctx, r.expecting(formSubmitted, maxAnswer), &done.Submitted)
-	done.Tries = int(r.tries.Load())
+	done.Tries = int(r.writes.all.Load())
 	if err != nil {
-		return Result{Tries: done.Tries}, err
+		return Result{Tries: done.Tries}, r.writes.explain(err)
 	}
 	done.Index = c.wrote(res.Header)
 	done.Known = res.StatusCode == http.StatusOK
@@ -93,13 +91,13 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 // result.
 func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each func(wire.BatchLine) error) error {
 	answered := 0
+	r := post(wire.PathBatch, wire.TypeNDJSON, body)
+	r.accept = wire.TypeNDJSON
 	err := c.retry(ctx, func(nodes *turns) error {
-		rest := body
+		r.body = body
 		for range answered {
-			rest = rest[bytes.IndexByte(rest, '\n')+1:]
+			r.body = r.body[bytes.IndexByte(r.body, '\n')+1:]
 		}
-		r := post(wire.PathBatch, wire.TypeNDJSON, rest)
-		r.accept = wire.TypeNDJSON
 
 		err := c.stream(ctx, nodes, r, formBatchLine, func(line []byte) error {
 			var result wire.BatchLine
@@ -109,6 +107,9 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			answered++
 			if answered > lines {
 				return registry.Errorf(registry.Unverifiable, "batch of %d operations: the registry returned too many results", lines)
+			}
+			if result.Problem != nil && r.writes.mayBeTaken.Load() > 1 { // this try, and an earlier one
+				result.Problem.Cause = string(cause.OutcomeUnknown)
 			}
 			if err := each(result); err != nil {
 				return stopped{err}
@@ -127,7 +128,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 	if s, ok := err.(stopped); ok {
 		return s.error
 	}
-	return err
+	return r.writes.explain(err)
 }
 
 // stopped wraps an error of a caller's function, so that it is not taken for the registry's, and not retried.

@@ -2,9 +2,11 @@ package wallet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -31,6 +33,14 @@ type Unanswered struct {
 
 func (u Unanswered) Error() string { return u.Cause.Error() }
 func (u Unanswered) Unwrap() error { return u.Cause }
+
+// mayBeTaken returns an Unanswered whose cause is "outcome-unknown", also for a caller that looks at the registry.Error in it.
+func mayBeTaken(err error, l Letter) Unanswered {
+	if e, ok := errors.AsType[*registry.Error](err); ok {
+		e.Cause = cause.OutcomeUnknown
+	}
+	return Unanswered{cause.OutcomeUnknown.Attach(err), l}
+}
 
 // Send signs an object, keeps its granted strands, puts it into the outbox, and submits it. After an
 // operation it waits for the proof, and keeps it. c should read with wire.Linearizable.
@@ -72,8 +82,11 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 			w.keepProof(ctx, c, l)
 			return l, result, nil
 		case ctx.Err() != nil:
-			return l, result, Unanswered{registry.Errorf(registry.Unavailable, "interrupted before the registry answered"), l}
-		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again, result.Tries):
+			return l, result, mayBeTaken(registry.Errorf(registry.Unavailable, "interrupted before the registry answered"), l)
+		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again):
+			if again || result.Op != "" { // otherwise the client knows whether one of its tries may have been stored
+				return l, result, mayBeTaken(err, l)
+			}
 			return l, result, Unanswered{err, l}
 		case known && l.IsStatement():
 			w.say("%s: the registry refused the statement (%v): signing again", l.ID, err)
@@ -99,7 +112,7 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 	l, again = s.Outbox.Letter()
 	if again {
 		if err := w.keepStrands(l); err != nil {
-			return l, true, Unanswered{err, l}
+			return l, true, mayBeTaken(err, l)
 		}
 		w.say("%s: resending the change that an earlier run of this command signed", l.ID)
 		return l, true, nil
@@ -202,7 +215,7 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 //
 // Quota may come from a limit on this client's address. The registry then has not looked whether it took the
 // object at an earlier try.
-func isFinal(err error, sentBefore bool, tries int) bool {
+func isFinal(err error, sentBefore bool) bool {
 	switch registry.KindOf(err) {
 	case registry.Invalid, registry.TooLarge, registry.Unauthorised, registry.Forbidden, registry.BadSignature,
 		registry.NotFound, registry.Conflict, registry.Gone:
@@ -210,7 +223,7 @@ func isFinal(err error, sentBefore bool, tries int) bool {
 	case registry.Misdirected:
 		return !sentBefore
 	case registry.Quota:
-		return !sentBefore && tries == 1
+		return !sentBefore && cause.Of(err) != cause.OutcomeUnknown
 	}
 	return false
 }
