@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -39,7 +40,7 @@ func (n *Node) found(ctx context.Context) error {
 
 	reason := "there is no leader"
 	if n.current.Load() == nil {
-		reason = n.whyNoSession().Detail
+		reason = errtext.Full(n.whyNoSession())
 	}
 	return registry.Errorf(registry.Unavailable, "the registry is not founded yet, so repeat this command: %s", reason)
 }

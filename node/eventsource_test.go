@@ -3,6 +3,7 @@ package node
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -137,7 +138,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 
 	// During the restart, the page reconnects twice to a node that is still opening its data.
 	opening := &Node{stopping: make(chan struct{})} // a node that has no session yet
-	waits := "its data"
+	waits := errors.New("its data")
 	opening.waiting.Store(&waits)
 	l, err := net.Listen("tcp", address)
 	if err != nil {

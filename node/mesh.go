@@ -143,7 +143,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answe
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
 		served := l.runningCalls.Run(func() { answerCall(w, r, answer) })
 		if !served {
-			http.Error(w, "this node is shutting down", http.StatusServiceUnavailable)
+			service.Refuse(w, http.StatusServiceUnavailable, cause.Stopping.Errorf("this node is shutting down"))
 		}
 	})
 
@@ -171,7 +171,7 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
 	from, _ := r.Context().Value(peerName{}).(string)
 	reply, err := answer(r.Context(), from, r.PathValue("method"), request)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		service.Refuse(w, http.StatusBadRequest, err)
 		return
 	}
 

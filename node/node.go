@@ -47,7 +47,7 @@ type Node struct {
 	zone      *rootZone               // the signed list of all registries; nil if the node follows none
 	self      selfCheck               // whether clients would accept this registry's proofs
 	current   atomic.Pointer[session] // nil between sessions
-	waiting   atomic.Pointer[string]  // what the startup is waiting for, while there is no session
+	waiting   atomic.Pointer[error]   // what the startup is waiting for, while there is no session
 
 	ca *pemfile.Watched[*tls.Config] // for outgoing connections; follows the file of Config.CA
 

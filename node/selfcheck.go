@@ -5,16 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/errtext"
-	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -163,8 +160,11 @@ const outsideRetry = 10 * time.Second
 
 // warnings returns the warnings of /readyz and dcann cluster status about this node's health, the log, the witnesses
 // and the root zone.
-func (n *Node) warnings(s *session) (all []string) {
-	all = s.cluster.Warnings()
+// show says how much of an error the reader may see.
+func (n *Node) warnings(s *session, show func(error) string) (all []string) {
+	for _, warning := range s.cluster.Warnings() {
+		all = append(all, show(warning))
+	}
 	for _, o := range s.cluster.Objections() { // a witness's objection stops the signing
 		all = append(all, "the log is not signed: "+o.Error())
 	}
@@ -187,14 +187,14 @@ func (n *Node) warnings(s *session) (all []string) {
 		for _, name := range silentWitnesses(cosigners) {
 			missing.Add(name, s.cluster.WitnessFailure(name))
 		}
-		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+errtext.Public(missing.String()))
+		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+missing.String())
 	}
 	return all
 }
 
 // addLogStatus adds this node's warnings and the silent witnesses to the leader's overview.
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
-	for _, warning := range n.warnings(s) {
+	for _, warning := range n.warnings(s, errtext.Full) {
 		if !slices.Contains(o.Warnings, warning) {
 			o.Warnings = append(o.Warnings, warning)
 		}
@@ -248,9 +248,7 @@ func (n *Node) listenerWarnings() []string {
 // publicWarnings returns all warnings of /readyz, without the details for the operator.
 func (n *Node) publicWarnings(s *session) []string {
 	all := slices.Concat(splitWarnings(s), n.listenerWarnings(), n.markerWarnings(), n.oldDataWarnings())
-	for _, warning := range n.warnings(s) {
-		all = append(all, errtext.Public(warning))
-	}
+	all = append(all, n.warnings(s, error.Error)...)
 	for _, warning := range []string{s.cluster.PeerWarning(), clusterVersionWarning(s)} {
 		if warning != "" {
 			all = append(all, warning)
@@ -289,20 +287,4 @@ func (n *Node) validityWarnings() map[string]string {
 		warnings["public"] = n.cert.ValidityWarning()
 	}
 	return warnings
-}
-
-// publicCluster is the cluster as the public API sees it.
-type publicCluster struct {
-	*cluster.Cluster
-	data string // Config.Data
-}
-
-// Ready leaves the data directory out of an error that names a damaged or missing file.
-func (c publicCluster) Ready() error {
-	err := c.Cluster.Ready()
-	prefix := c.data + string(filepath.Separator)
-	if err == nil || !strings.Contains(err.Error(), prefix) {
-		return err
-	}
-	return errors.New(strings.ReplaceAll(err.Error(), prefix, ""))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
@@ -105,7 +106,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	}
 
 	n.registerMetrics(s)
-	s.api, err = api.New(n.apiConfig(s), publicCluster{s.cluster, data}, s.store, n.log)
+	s.api, err = api.New(n.apiConfig(s), s.cluster, s.store, n.log)
 	if err != nil {
 		return err
 	}
@@ -165,9 +166,9 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	if n.manualFounding {
 		c.FoundingRequested = func() bool { return n.foundingRequests.Load() > 0 }
 	}
-	c.OnWait = func(what string) {
+	c.OnWait = func(what error) {
 		n.waiting.Store(&what)
-		log.Info("waiting to start", "for", what)
+		log.Info("waiting to start", "for", errtext.Full(what))
 	}
 
 	if n.config.Dev {
@@ -318,8 +319,7 @@ func (n *Node) publicHandler() http.Handler {
 			requestlog.SetReason(w, "not ready")
 		}
 
-		why := n.whyNoSession()
-		why.Detail = errtext.Public(why.Detail)
+		why := wire.ProblemOf(n.whyNoSession()).Err() // without the private details
 		// All public answers have this header. Without it, a browser would hide the reason.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
@@ -377,23 +377,31 @@ func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.
 }
 
 // whyNoSession returns an error that says why there is no session. Its kind is Unavailable.
-func (n *Node) whyNoSession() *registry.Error {
-	why := "this node is opening its data"
+func (n *Node) whyNoSession() error {
+	why := errors.New("this node is opening its data")
 	if waiting := n.waiting.Load(); waiting != nil {
-		why = "this node waits for " + *waiting
+		why = fmt.Errorf("this node waits for %w", *waiting)
 	}
 	if n.mesh != nil {
 		if fault := n.mesh.Fault(); fault != nil {
-			why = errtext.WithDetails(fault.Error(), why)
+			why = errtext.Private(fault, errtext.Full(why))
 		}
 	}
-	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryOpening}
+
+	refusal := &registry.Error{Kind: registry.Unavailable, Detail: why.Error(), RetryAfter: retryOpening, Cause: cause.NotAccepting}
+	select {
+	case <-n.stopping:
+		refusal.Detail = "this node is stopping: ask another"
+		refusal.Cause = cause.Stopping
+	default:
+	}
+	return errtext.Private(refusal, errtext.Details(why)...)
 }
 
-// writeProblem writes err as a problem document, including its details.
+// writeProblem writes err as a problem document, including its private details.
 func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
-	p.Detail = err.Error()
+	p.Detail = errtext.Full(err)
 
 	// Without a session, nothing parses a request of DID Resolution. So the client gets the results of both functions.
 	whole := api.DIDProblem{Problem: p}

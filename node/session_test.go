@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -17,11 +18,11 @@ import (
 // outside; status 0 means that neither ran.
 func TestRequestsWaitForASession(t *testing.T) {
 	t.Parallel()
-	others := "the other nodes"
+	others := errors.New("the other nodes")
 	for _, tt := range []struct {
 		name, path string
 		meanwhile  func(n *Node, leave context.CancelFunc) // a second after the request came
-		waits      *string
+		waits      *error
 		status     int
 		after      time.Duration
 	}{
@@ -99,7 +100,7 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 func TestResolutionWithoutSessionHasErrorInItsMetadata(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
-	n.waiting.Store(new("the other nodes"))
+	n.waiting.Store(new(errors.New("the other nodes")))
 	w := httptest.NewRecorder()
 	n.publicHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, wire.PathIdentifiers+"did:dcann:xz:b", nil))
 

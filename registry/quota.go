@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/dcann/dcann/internal/cause"
 )
 
 // refundsPerDay is how many recovers of a day give back the quota of what they undo. Without a limit, two keys could
@@ -45,7 +47,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 		}
 	}
 	if wait > 0 {
-		return &Error{Kind: Quota, RetryAfter: wait, Detail: fmt.Sprintf("%s has used up its %s: try again in %v", l.ID, why, wait)}
+		return &Error{Kind: Quota, RetryAfter: wait, Cause: cause.RecordLimit,
+			Detail: fmt.Sprintf("%s has used up its %s: try again in %v", l.ID, why, wait)}
 	}
 
 	l.Recent = append(l.Recent, Counted{Time: env.Now, Act: op.Act})

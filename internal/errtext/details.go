@@ -1,24 +1,21 @@
 package errtext
 
-import "strings"
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
 
-// detailsMark begins the operator's part of a message. It is in the text because messages travel between nodes as strings.
-// Nodes send it and cut at it, so changing it breaks a rolling upgrade.
-const detailsMark = "; details: "
-
-// WithDetails returns a message with details that only the operator may see. They reach to the end of the text.
+// WithDetails formats a message and its details for the operator. Nothing reads the result.
 func WithDetails(message string, details ...string) string {
 	if len(details) == 0 {
 		return message
 	}
-	return message + detailsMark + strings.ReplaceAll(strings.Join(details, "; "), detailsMark, "; ")
+	return message + "; details: " + strings.Join(details, "; ")
 }
 
-// Public returns a message without the details that WithDetails has added.
-func Public(message string) string {
-	public, _, _ := strings.Cut(message, detailsMark)
-	return public
-}
+// Full returns the text of err with its Details.
+func Full(err error) string { return WithDetails(fmt.Sprint(err), Details(err)...) }
 
 // Private adds details that only the operator may see, such as a host or a path. The result has the text of err, and wraps it.
 // Formatting it with %w keeps the details, and flattening it drops them.
@@ -67,5 +64,8 @@ func (l *List) AddDetail(text string) { l.details = append(l.details, text) }
 // Len returns the number of items.
 func (l *List) Len() int { return len(l.items) }
 
-// String returns the items with their causes, and the whole errors as details.
-func (l *List) String() string { return WithDetails(strings.Join(l.items, ", "), l.details...) }
+// String returns the items with their causes, which anybody may see.
+func (l *List) String() string { return strings.Join(l.items, ", ") }
+
+// Err returns String as an error, with the whole errors as its Details.
+func (l *List) Err() error { return Private(errors.New(l.String()), l.details...) }

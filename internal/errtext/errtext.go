@@ -27,8 +27,8 @@ func CauseSuffix(err error) string {
 
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// ForOperator returns the text of err with its Details, but without credentials in URLs, and without DIDs. Those would
-// reveal which people were looked up.
+// ForOperator is like Full, but without credentials in URLs, and without DIDs. Those would reveal which people were
+// looked up.
 func ForOperator(err error) string {
-	return identifiers.ReplaceAllString(outbound.Redact(WithDetails(err.Error(), Details(err)...)), "a record")
+	return identifiers.ReplaceAllString(outbound.Redact(Full(err)), "a record")
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -33,11 +34,13 @@ func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget 
 	b := &limit.Budget{Total: total, Share: share, Short: requestBytes, Refuse: func(kind registry.Kind) error {
 		refused.Inc()
 		detail := "this node is at its limit for concurrent " + what + ": retry, or use another node"
+		why := cause.Overloaded
 		if kind == registry.Quota { // the client's share is used up, not the total
+			why = cause.RateLimit
 			detail = "too many concurrent " + what + " from this address, or from its IPv6 /48: " +
 				"wait for some to finish. See limits at " + wire.PathRegistry
 		}
-		return &registry.Error{Kind: kind, RetryAfter: wire.RetryBusy, Detail: detail}
+		return &registry.Error{Kind: kind, RetryAfter: wire.RetryBusy, Detail: detail, Cause: why}
 	}}
 	m.inUse(name, func() float64 { return float64(b.Used()) })
 	return b

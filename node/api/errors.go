@@ -10,16 +10,16 @@ import (
 	"net/http"
 	"runtime/debug"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/httpheader"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/requestlog"
-	"github.com/dcann/dcann/node/internal/peertext"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -183,7 +183,9 @@ func (s *router) errorResponseFor(c *echo.Context, err error) errorResponse {
 // problem returns the problem document for err.
 func (s *sharedState) problem(err error) wire.Problem {
 	if he, ok := errors.AsType[*httpError](err); ok {
-		return he.problem
+		p := he.problem
+		p.Cause = string(cause.Of(err))
+		return p
 	}
 	_, hasKind := errors.AsType[*registry.Error](err)
 	if !hasKind && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
@@ -227,8 +229,7 @@ func (s *router) logFailure(c *echo.Context, rt *route, status int, err error) {
 // unansweredLevel returns the level for a line about a 502 or 503. A leader's planned stop is routine at its followers too,
 // and so are the connections that it closes. If the leader has crashed instead, the next lines are warnings.
 func unansweredLevel(w http.ResponseWriter, err error) slog.Level {
-	text := err.Error()
-	if strings.Contains(text, peertext.ShuttingDown) || strings.Contains(text, peertext.LeaderHungUp) {
+	if peerrpc.IsPlanned(err) {
 		return slog.LevelInfo
 	}
 	return requestlog.UnansweredLevel(w)
@@ -236,7 +237,7 @@ func unansweredLevel(w http.ResponseWriter, err error) slog.Level {
 
 // failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
 func failureAttrs(requestID string, err error) []any {
-	args := []any{"request_id", requestID, "error", err.Error()}
+	args := []any{"request_id", requestID, "error", errtext.Full(err)}
 	if p, ok := errors.AsType[*panicError](err); ok {
 		args = append(args, "stack", string(p.stack))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -49,7 +50,7 @@ func hourlyRates(n int) *limit.Rates {
 // creation is limits.creation for a client in this network.
 func (q networkQuota) creation() (refund func(), err error) {
 	if wait := q.rates.Take(wholeNetwork, 1, time.Now()); wait > 0 {
-		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait,
+		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,
 			Detail: fmt.Sprintf("too many records created from this network: the registry's operator allows %d an hour", q.PerHour)}
 	}
 	return func() { q.rates.Give(wholeNetwork, 1, time.Now()) }, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -64,10 +65,10 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 
 		// Positions count from 0, so the log must have Position+1 entries to include this write.
 		if sealed && !s.awaitPublished(c.Request().Context(), result.Position+1) {
-			return registry.Errorf(registry.Unavailable,
+			return cause.OutcomeUnknown.Attach(registry.Errorf(registry.Unavailable,
 				"the change %s was accepted at position %d, but no published checkpoint covers it yet: to wait longer, "+
 					"send the same request again",
-				result.Op, result.Position)
+				result.Op, result.Position))
 		}
 		return s.submitted(c, result)
 	}
@@ -123,8 +124,8 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 		case s.bundleTokens <- struct{}{}:
 			defer func() { <-s.bundleTokens }()
 		case <-time.After(wire.MaxWait):
-			return state.Result{}, registry.Errorf(registry.Unavailable,
-				"other large proof bundles are being verified: try again")
+			return state.Result{}, cause.Overloaded.Attach(registry.Errorf(registry.Unavailable,
+				"other large proof bundles are being verified: try again"))
 		}
 	}
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -80,6 +81,9 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	items, err := s.submitLines(c, &results)
 	if err != nil {
 		c.Set(unreadKey, true)
+		if len(items) > 0 {
+			return cause.OutcomeUnknown.Attach(err)
+		}
 		return err
 	}
 
@@ -136,15 +140,15 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 			break
 		}
 		if err != nil {
-			return nil, err
+			return items, err
 		}
 
 		if len(items) == wire.MaxBatch {
-			return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d lines", wire.MaxBatch)
+			return items, registry.Errorf(registry.TooLarge, "the request body has more than %d lines", wire.MaxBatch)
 		}
 		if len(items)%resultStep == 0 {
 			if err := results.Resize((len(items) + resultStep) * resultBytes); err != nil {
-				return nil, err
+				return items, err
 			}
 		}
 

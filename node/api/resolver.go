@@ -288,7 +288,7 @@ func (p *resolverRecords) miss(r *http.Request, id registry.ID) error {
 
 func (p *resolverRecords) tooManyMisses(wait time.Duration, detail string) error {
 	p.sharedState.metrics.limited.WithLabelValues("misses").Inc()
-	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Detail: detail}
+	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Detail: detail, Cause: cause.RateLimit}
 }
 
 // viewOf converts a verified record into the form that a node's state returns. An erased one has only ID, Kind and Status.

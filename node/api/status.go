@@ -13,6 +13,7 @@ import (
 	"github.com/labstack/echo/v5"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -146,9 +147,9 @@ const maxPublishLag = 90 * time.Second
 
 // notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
 func notReady(why error) error {
-	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error()}
-	if cause, ok := errors.AsType[*registry.Error](why); ok {
-		unready.RetryAfter = cause.RetryAfter
+	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.Among(why)}
+	if refusal, ok := errors.AsType[*registry.Error](why); ok {
+		unready.RetryAfter = refusal.RetryAfter
 	}
 	return unready
 }
@@ -199,7 +200,7 @@ func (s *sharedState) serveMetrics() echo.HandlerFunc {
 	return func(c *echo.Context) error {
 		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
-			return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
+			return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
 				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+
 					"the operator's listener serves them without a limit", scrapesPerSecond)}
 		}

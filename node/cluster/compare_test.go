@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/registry"
@@ -283,7 +285,8 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		})
 
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
-		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
+		if err := n.Ready(); cause.Of(err) != cause.FileDamaged || strings.Contains(err.Error(), "/") ||
+			!strings.Contains(errtext.Full(err), ".sst") {
 			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}
 

@@ -204,8 +204,8 @@ type Config struct {
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string
 
-	// OnWait is called with what Open is waiting for, as a sentence for the operator. It may be nil.
-	OnWait func(what string)
+	// OnWait is called with what Open is waiting for, which may have details (errtext.Private). It may be nil.
+	OnWait func(what error)
 
 	onEvent func(what string) // lets tests see the sentences of the events that are logged
 
@@ -256,7 +256,7 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.MaxUnsealed, DefaultMaxUnsealed)
 
 	if c.OnWait == nil {
-		c.OnWait = func(string) {}
+		c.OnWait = func(error) {}
 	}
 	if c.onEvent == nil {
 		c.onEvent = func(string) {}

@@ -244,7 +244,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		const warning = "the log is not published: the leader is waiting for a quorum of witnesses and auditors"
-		if got := n.Warnings(); len(got) != 1 || errtext.Public(got[0]) != warning || !strings.Contains(got[0], "; w0: ") {
+		if got := n.Warnings(); len(got) != 1 || got[0].Error() != warning || !strings.Contains(errtext.Full(got[0]), "; w0: ") {
 			t.Errorf("got the warnings %q, want %q with the witness's error as a detail", got, warning)
 		}
 		if ws.signatures() > 0 {

@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
-	"syscall"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
@@ -17,33 +17,32 @@ import (
 // then readmits the node, and sends it what it lacks.
 var ErrForgot = membership.ErrRolledBack
 
-// The errors of a write whose outcome is unknown: it may or may not be applied.
-var (
-	errOutcomeUnknown = &registry.Error{
-		Kind:       registry.Unavailable,
-		Detail:     "outcome unknown, safe to retry: the same signed object is never applied twice",
-		RetryAfter: peerrpc.RetryAfter,
-	}
-	errDiskFailing = &registry.Error{
-		Kind:       registry.Unavailable,
-		Detail:     "the registry's disk is full or fails: outcome unknown, safe to retry",
-		RetryAfter: health.DiskFullRetryAfter,
-	}
-	errTooManyFiles = &registry.Error{
-		Kind:       registry.Unavailable,
-		Detail:     "the node has too many files open to write its data: outcome unknown, safe to retry",
-		RetryAfter: health.DiskFullRetryAfter,
-	}
-)
-
-func outcomeUnknownBecause(reason string) error {
-	return fmt.Errorf("%w; %s", errOutcomeUnknown, reason)
+// errOutcomeUnknown is the error of a write that may or may not be applied.
+var errOutcomeUnknown = &registry.Error{
+	Kind:       registry.Unavailable,
+	Detail:     "outcome unknown, safe to retry: the same signed object is never applied twice",
+	RetryAfter: peerrpc.RetryAfter,
+	Cause:      cause.OutcomeUnknown,
 }
 
-// stateWriteError returns the error for a client when the state's files cannot be written for the given reason.
-func stateWriteError(reason error) error {
-	if errors.Is(reason, syscall.EMFILE) || errors.Is(reason, syscall.ENFILE) {
-		return errTooManyFiles
+// errCutOff is the error of a node that finds no leader because of a fault of its own network, which follows in the text.
+var errCutOff = cause.NoLeader.Attach(peerrpc.Unavailable("nothing was written, ask another node"))
+
+// outcomeUnknownBecause adds a reason to errOutcomeUnknown. The reason comes first, so that its RetryAfter applies.
+func outcomeUnknownBecause(reason error) error {
+	return cause.OutcomeUnknown.Errorf("%w; %w", reason, errOutcomeUnknown)
+}
+
+// diskError returns the error for a client when this node's files cannot be written for the given reason.
+func diskError(reason error) error {
+	err := &registry.Error{
+		Kind:       registry.Unavailable,
+		Detail:     fmt.Sprintf("the registry's disk is full or fails (%s)", errtext.CauseOrLog(reason)),
+		RetryAfter: health.DiskFullRetryAfter,
+		Cause:      cmp.Or(cause.Of(reason), cause.DiskError),
 	}
-	return fmt.Errorf("%w (%s)", errDiskFailing, errtext.CauseOrLog(reason))
+	if err.Cause == cause.TooManyFiles {
+		err.Detail = "the node has too many files open to write its data"
+	}
+	return err
 }

@@ -2,24 +2,26 @@ package cluster
 
 import (
 	"io/fs"
-	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/dcann/dcann/internal/cause"
 )
 
 // The error for a failed write of the state names its cause. "The disk is full" would mislead the operator of a node
 // that has run out of file descriptors.
-func TestStateWriteErrorNamesItsCause(t *testing.T) {
+func TestDiskErrorNamesItsCause(t *testing.T) {
 	t.Parallel()
-	for errno, want := range map[syscall.Errno]string{
-		syscall.EMFILE: "too many files",
-		syscall.ENFILE: "too many files",
-		syscall.ENOSPC: "disk is full",
-		syscall.EIO:    "disk is full or fails",
+	for errno, want := range map[syscall.Errno]cause.Cause{
+		syscall.EMFILE: cause.TooManyFiles,
+		syscall.ENFILE: cause.TooManyFiles,
+		syscall.ENOSPC: cause.DiskFull,
+		syscall.EIO:    cause.DiskError,
+		syscall.EBADF:  cause.DiskError,
 	} {
-		got := stateWriteError(&fs.PathError{Op: "create", Path: "000012.sst", Err: errno})
-		if !strings.Contains(got.Error(), want) {
-			t.Errorf("%v: a client is told %q, want %q", errno, got, want)
+		got := diskError(&fs.PathError{Op: "create", Path: "000012.sst", Err: errno})
+		if cause.Of(got) != want {
+			t.Errorf("%v: a client is told %q with the cause %q, want %q", errno, got, cause.Of(got), want)
 		}
 	}
 }

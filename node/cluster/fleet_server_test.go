@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/node/state"
@@ -109,9 +110,9 @@ func (s *server) config(dir string) Config {
 		Dir: filepath.Join(dir, "raft"), Name: s.name, MinFree: 1, Net: s.f.net.of(s.name, s.address),
 		Address: s.address, Nodes: s.f.founders, Replica: s.replica,
 		Clock: steadyClock{}, OpenLog: openQuickLog,
-		OnWait: func(what string) {
+		OnWait: func(what error) {
 			s.mu.Lock()
-			s.waiting = what
+			s.waiting = errtext.Full(what)
 			s.mu.Unlock()
 		},
 	}

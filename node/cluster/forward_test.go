@@ -13,8 +13,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/internal/peertext"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -172,7 +172,7 @@ func TestFailedForwardNamesClosedConnection(t *testing.T) {
 
 				_, op := newPassport()
 				_, err := follower.Submit(timeoutContext(t), op)
-				if !errors.Is(err, errOutcomeUnknown) || strings.Contains(err.Error(), peertext.LeaderHungUp) != wantHangUp {
+				if cause.Of(err) != cause.OutcomeUnknown || peerrpc.IsPlanned(err) != wantHangUp {
 					t.Errorf("got %v, want an unknown outcome that names a closed connection: %t", err, wantHangUp)
 				}
 			})

@@ -87,7 +87,7 @@ func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uin
 
 	results, ok := future.Response().([]state.Result)
 	if !ok || len(results) != 1 {
-		return 0, lifecycle.ErrStopped
+		return 0, outcomeUnknownBecause(lifecycle.ErrStopped)
 	}
 	return future.Index(), results[0].Err
 }
@@ -150,16 +150,15 @@ func (l *leadership) stopProposing() {
 	l.retryNow()
 }
 
-// Explain replaces an unspecific error by its cause, if this node knows one. Raft's own errors do not name the cause.
+// Explain replaces an unspecific error by its cause, if this node knows one. Raft's own errors do not name the cause. An unknown
+// outcome stays unknown.
 func (l *leadership) Explain(err error) error {
-	diskErr := l.data.State.DiskError()
+	fault := l.ownFault()
 	switch {
-	case l.life.Err() != nil:
-		return lifecycle.ErrStopped
-	case diskErr != nil:
-		return stateWriteError(diskErr)
-	case l.data.Log.Full():
-		return errDiskFailing
+	case fault != nil && cause.Of(err) == cause.OutcomeUnknown:
+		return outcomeUnknownBecause(fault)
+	case fault != nil:
+		return fault
 	case !errors.Is(err, peerrpc.ErrNoLeader) || !l.raft.IsLeader():
 		return err
 	}
@@ -174,6 +173,19 @@ func (l *leadership) Explain(err error) error {
 		}
 	}
 	return err
+}
+
+// ownFault returns why this node cannot store anything, or nil.
+func (l *leadership) ownFault() error {
+	switch diskErr := l.data.State.DiskError(); {
+	case l.life.Err() != nil:
+		return lifecycle.ErrStopped
+	case diskErr != nil:
+		return diskError(diskErr)
+	case l.data.Log.Full():
+		return diskError(cause.DiskFull)
+	}
+	return nil
 }
 
 // RetryUntilLeader calls try, and repeats it for up to Config.LeaderWait while it returns peerrpc.ErrNoLeader. That covers an
@@ -204,7 +216,7 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 // explainNoLeader replaces err, which says that this node does not lead, if this node is cut off or knows no leader.
 func (l *leadership) explainNoLeader(err error) error {
 	if fault := l.cfg.NetFault(); fault != nil {
-		return peerrpc.Unavailable("nothing was written, ask another node: %v", fault)
+		return fmt.Errorf("%w: %v", errCutOff, fault)
 	}
 	if l.raft.LeaderName() != "" {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -67,8 +68,8 @@ func (c *Cluster) localOverview() wire.Overview {
 	}
 
 	// Only the leader knows most reasons for this warning, and the operator may ask any node.
-	if warning := c.publisher.Warning(); warning != "" {
-		overview.Warnings = []string{warning}
+	if warning := c.publisher.Warning(); warning != nil {
+		overview.Warnings = []string{strings.ToValidUTF8(errtext.Full(warning), "?")} // it travels between nodes
 	}
 
 	behind := c.BehindBackups()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -20,14 +21,18 @@ import (
 
 // This file says why this node has no contact with its peers, and asks them for their profiles.
 
-// withNetworkCause adds the networkCause to an error of kind Unavailable. It returns any other error, and nil, as it is.
+// withNetworkCause adds the networkCause, and the lack of a leader, to an error of kind Unavailable. It returns any other error,
+// and nil, as it is.
 func (c *Cluster) withNetworkCause(err error) error {
 	if err == nil || c.others.Alone() || !errors.Is(err, registry.Unavailable) {
 		return err
 	}
 
+	if c.raft.LeaderName() == "" {
+		err = cause.NoLeader.Attach(err)
+	}
 	why := c.networkCause()
-	if why == "" || strings.Contains(err.Error(), why) {
+	if why == "" || errors.Is(err, errCutOff) {
 		return err
 	}
 	return fmt.Errorf("%w; %s", err, why)
@@ -113,7 +118,7 @@ func (c *Cluster) describeOutages(names []string, minimum time.Duration) string 
 
 // describeUnreached names nodes and the causes of their outages. It has no host and no path.
 func describeUnreached(nodes *errtext.List) string {
-	return "this node cannot reach " + errtext.Public(nodes.String())
+	return "this node cannot reach " + nodes.String()
 }
 
 // addOutages adds this node's failed calls to an overview. A member that is otherwise healthy must have failed for

@@ -65,7 +65,7 @@ func encodeEntries(store *state.Store, now registry.Millis, batch []proposal) ([
 func (e *proposedEntry) deliverResults() {
 	results, ok := e.future.Response().([]state.Result)
 	if !ok || len(results) != len(e.proposals) {
-		failAll(e.proposals, lifecycle.ErrStopped)
+		failAll(e.proposals, outcomeUnknownBecause(lifecycle.ErrStopped))
 		return
 	}
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -168,7 +169,7 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 			c.Disk = disk
 		})
 
-		warnings := func() string { return strings.Join(f.leader().Warnings(), "; ") }
+		warnings := func() string { return fmt.Sprint(f.leader().Warnings()) }
 		p := f.closedPassport()
 		f.erase(p)
 		testkit.Eventually(t, "a warning", func() bool { return strings.Contains(warnings(), "erased data stays") })

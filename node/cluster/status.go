@@ -3,14 +3,17 @@ package cluster
 // This file reports this node's own status and readiness.
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/node/startup"
@@ -149,16 +152,17 @@ func roleName(s raft.RaftState) string {
 	return "follower"
 }
 
-// Warnings returns one sentence for each fault of this node. A sentence may end in details for the operator. It never waits.
-func (c *Cluster) Warnings() (all []string) {
-	for _, fault := range c.health.Assess().All() {
-		all = append(all, "this node is "+health.Describe(fault))
+// Warnings returns an error for each fault of this node. It may have details for the operator (errtext.Private). It never waits.
+func (c *Cluster) Warnings() (all []error) {
+	assessment := c.health.Assess()
+	for _, fault := range assessment.All() {
+		all = append(all, assessment.Warning(fault))
 	}
-	if warning := c.publisher.Warning(); warning != "" {
+	if warning := c.publisher.Warning(); warning != nil {
 		all = append(all, warning)
 	}
 	if warning := c.ScrubWarning(); warning != "" {
-		all = append(all, warning)
+		all = append(all, errors.New(warning))
 	}
 	return all
 }
@@ -186,14 +190,14 @@ func (c *Cluster) Ready() error {
 		return err
 	}
 
-	faults := c.health.Assess().Active
-	for _, fault := range faults {
+	assessment := c.health.Assess()
+	for _, fault := range assessment.Active {
 		if fault.Reason != err.Error() {
-			err = fmt.Errorf("%w; and this node is %s", err, errtext.Public(health.Describe(fault)))
+			err = fmt.Errorf("%w; and %v", err, assessment.Warning(fault))
 		}
 	}
 
-	if faults.Has(wire.AbilityNetwork) { // that fault has named the cause
+	if assessment.Active.Has(wire.AbilityNetwork) { // that fault has named the cause
 		return err
 	}
 	return c.withNetworkCause(err)
@@ -201,7 +205,7 @@ func (c *Cluster) Ready() error {
 
 func (c *Cluster) checkServesReads() error {
 	if err := c.life.Err(); err != nil {
-		return err
+		return errtext.Private(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLog(err)), err.Error())
 	}
 	if c.self.IsRemoved() {
 		return c.self.RemovedError()
@@ -210,7 +214,7 @@ func (c *Cluster) checkServesReads() error {
 		return err
 	}
 	if err := c.data.State.Damage(); err != nil {
-		return fmt.Errorf("%w: restore a backup", err)
+		return errtext.Private(cause.FileDamaged.Errorf("a file of the state is damaged: restore a backup"), err.Error())
 	}
 
 	if !c.participation.HasStarted() {

@@ -3,15 +3,14 @@ package cluster
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/internal/peertext"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -302,7 +301,7 @@ func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
 		})
 
 		err := w.Propose(t.Context(), w.leadership.Leading(), state.TickProposal())
-		if !errors.Is(err, errOutcomeUnknown) || !strings.Contains(err.Error(), peertext.ShuttingDown) {
+		if cause.Of(err) != cause.OutcomeUnknown || !peerrpc.IsPlanned(err) {
 			t.Errorf("got %v, want an unknown outcome because of the shutdown", err)
 		}
 	})

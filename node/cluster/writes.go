@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/fsm"
-	"github.com/dcann/dcann/node/internal/peertext"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/startup"
 	"github.com/dcann/dcann/node/state"
@@ -181,8 +181,8 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, v
 		}
 	}
 
-	return state.Result{}, peerrpc.Unavailable("the records that this depends on changed %d times meanwhile: "+
-		"nothing was written, try again", maxAttempts)
+	return state.Result{}, cause.Overloaded.Attach(peerrpc.Unavailable("the records that this depends on changed %d times "+
+		"meanwhile: nothing was written, try again", maxAttempts))
 }
 
 // revalidate repeats a failed validation after a read barrier. A lagging or deposed leader may lack the latest records, and
@@ -216,7 +216,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Prior
 		return err
 	}
 	if err := w.state.DiskError(); err != nil {
-		return stateWriteError(err)
+		return diskError(err)
 	}
 	if term == nil {
 		return w.leadership.Explain(peerrpc.ErrNoLeader)
@@ -250,13 +250,13 @@ func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm,
 	case <-ctx.Done():
 	case <-timeout.C:
 	case <-w.life.Closing():
-		return outcome{err: w.leadership.Explain(outcomeUnknownBecause(peertext.ShuttingDown))}
+		return outcome{err: w.leadership.Explain(outcomeUnknownBecause(lifecycle.ErrClosing))}
 	}
 	return outcome{err: w.leadership.Explain(errOutcomeUnknown)}
 }
 
 func queueFullError() error {
-	return peerrpc.Unavailable("too many writes are waiting: nothing was written, try again")
+	return cause.Overloaded.Attach(peerrpc.Unavailable("too many writes are waiting: nothing was written, try again"))
 }
 
 // Propose proposes a command of this node's own, and waits until it is applied.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for
@@ -31,7 +32,7 @@ const maxAnswerHeader = 64 << 10
 func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
 	conn, err := m.connect(ctx, name, hostport, k, owner)
 	if err != nil {
-		return nil, fmt.Errorf("dial node %s at %s: %w", name, hostport, err)
+		return nil, &peerrpc.DialError{Name: name, Address: hostport, Err: err}
 	}
 	return conn, nil
 }
@@ -158,7 +159,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			}
 			where, ok := address(name)
 			if !ok {
-				return nil, cause.AddressUnknown.Errorf("dial node %s: its address is not known", name)
+				return nil, cause.AddressUnknown.Errorf("the address of node %s is not known", name)
 			}
 
 			// net/http does not cancel a dial together with its request, since another request may use the connection.

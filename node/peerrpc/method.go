@@ -10,6 +10,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -84,10 +85,12 @@ type Problem struct {
 	Head       registry.OpID    `cbor:"3,keyasint,omitempty"` // as in registry.Error, like the next two
 	Country    registry.Country `cbor:"4,keyasint,omitempty"`
 	RetryAfter time.Duration    `cbor:"5,keyasint,omitempty"`
-	NotWritten bool             `cbor:"6,keyasint,omitempty"` // the error is ErrNoLeader
-	Stranger   bool             `cbor:"7,keyasint,omitempty"` // the error is ErrCallerNotMember
-	Twin       bool             `cbor:"8,keyasint,omitempty"` // the error is ErrTwin: two processes use one node name
-	Cause      string           `cbor:"9,keyasint,omitempty"` // the code of a cause.Cause
+	NotWritten bool             `cbor:"6,keyasint,omitempty"`  // the error is ErrNoLeader
+	Stranger   bool             `cbor:"7,keyasint,omitempty"`  // the error is ErrCallerNotMember
+	Twin       bool             `cbor:"8,keyasint,omitempty"`  // the error is ErrTwin: two processes use one node name
+	Cause      string           `cbor:"9,keyasint,omitempty"`  // the code of a cause.Cause
+	Private    []string         `cbor:"10,keyasint,omitempty"` // see errtext.Private
+	Planned    bool             `cbor:"11,keyasint,omitempty"` // see Planned
 }
 
 // ProblemOf converts err to its wire form. It returns nil for nil.
@@ -100,6 +103,8 @@ func ProblemOf(err error) *Problem {
 		Kind:       registry.KindOf(err),
 		Detail:     err.Error(),
 		Cause:      string(cause.Of(err)),
+		Private:    errtext.Details(err),
+		Planned:    IsPlanned(err),
 		NotWritten: errors.Is(err, ErrNoLeader),
 		Stranger:   errors.Is(err, ErrCallerNotMember),
 		Twin:       errors.Is(err, ErrTwin),
@@ -124,9 +129,18 @@ func (p *Problem) Err() error {
 	case p.Twin:
 		return ErrTwin
 	}
-	return &registry.Error{
+
+	p = fromPrevious(*p)
+	var err error = &registry.Error{
 		Kind: p.Kind, Detail: p.Detail, Head: p.Head, Country: p.Country, RetryAfter: p.RetryAfter, Cause: cause.Remote(p.Cause),
 	}
+	if len(p.Private) > 0 {
+		err = errtext.Private(err, p.Private...)
+	}
+	if p.Planned {
+		err = Planned(err)
+	}
+	return err
 }
 
 // Reply encodes the answer to a call or, if err is not nil, the error.
@@ -187,13 +201,16 @@ func Encode(v any) ([]byte, error) {
 	return data, nil
 }
 
+// ErrUnreadable is wrapped by the errors of Decode. If Call returns it, the other node may have executed the call.
+var ErrUnreadable = Unavailable("a call between nodes cannot be read")
+
 // Decode reads what Encode wrote. Unknown fields are skipped.
 func Decode(data []byte, v any) error {
 	if len(data) > MaxCall {
-		return fmt.Errorf("a call between nodes has %d bytes: expected at most %d", len(data), MaxCall)
+		return fmt.Errorf("%w: it has %d bytes, expected at most %d", ErrUnreadable, len(data), MaxCall)
 	}
 	if err := modes.dec.Unmarshal(data, v); err != nil {
-		return Unavailable("a call between nodes cannot be read: %v", err)
+		return fmt.Errorf("%w: %v", ErrUnreadable, err)
 	}
 	return nil
 }

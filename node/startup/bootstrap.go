@@ -79,7 +79,6 @@ func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err erro
 // awaitCluster polls the peers until this node has bootstrapped a cluster or has been admitted to one. empty is false
 // if the node has rolled-back data.
 func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
-	reported := ""
 	var quiet quietTimer
 	for {
 		waitingFor, canBootstrap, err := b.findCluster(ctx)
@@ -90,38 +89,43 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 		quietFor := quiet.observe(canBootstrap, time.Now())
 		if canBootstrap {
 			waitingFor = b.bootstrapBlocker(empty, quietFor)
-			if waitingFor == "" {
+			if waitingFor == nil {
 				return bootstrap(b.data.Log, b.data.State, configurationOf(b.cfg.Nodes).Servers)
 			}
 		}
-		if waitingFor == "" {
+		if waitingFor == nil {
 			return nil // admitted as a non-voter, so no majority depends on this node
 		}
 
-		if waitingFor != reported {
-			reported = waitingFor
-			b.cfg.OnWait(waitingFor)
-		}
+		b.reportWait(waitingFor)
 		if !timeutil.Sleep(ctx, min(Poll, b.cfg.HeartbeatTimeout/4)) {
 			return ctx.Err()
 		}
 	}
 }
 
+// reportWait tells Config.OnWait what this node waits for, if that has changed.
+func (b *startup) reportWait(waitingFor error) {
+	if text := errtext.Full(waitingFor); text != b.reportedWait {
+		b.reportedWait = text
+		b.cfg.OnWait(waitingFor)
+	}
+}
+
 // bootstrapBlocker returns what this node must still wait for, although its peers have been ready to bootstrap for
-// the time quietFor. It returns "" if the node may bootstrap.
-func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) string {
+// the time quietFor. It returns nil if the node may bootstrap.
+func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) error {
 	switch {
 	case !empty:
-		return "a node that has data: this node has an older copy, and the others have none"
+		return errors.New("a node that has data: this node has an older copy, and the others have none")
 	case b.cfg.Founded:
-		return "a member of its registry: this node has run before and has no data now, so it founds no second registry"
+		return errors.New("a member of its registry: this node has run before and has no data now, so it founds no second registry")
 	case !b.mayFound():
-		return waitingForOperator
+		return errors.New(waitingForOperator)
 	case quietFor < b.cfg.FoundingWait:
-		return "a few seconds, in case this registry exists already: if no node of it calls, this one founds it"
+		return errors.New("a few seconds, in case this registry exists already: if no node of it calls, this one founds it")
 	}
-	return ""
+	return nil
 }
 
 // isFounder reports whether this node is one of the founding members.
@@ -164,16 +168,16 @@ func (b *startup) storeAdmission(admission AdmitReply) error {
 
 // findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
 //   - canBootstrap is true: no cluster exists, and all founding members are ready to bootstrap one.
-//   - waitingFor is not empty: the node must wait, and waitingFor says for what.
+//   - waitingFor is not nil: the node must wait, and waitingFor says for what.
 //   - All results are zero: the node was admitted to a cluster and may start Raft.
 //   - An error: waiting does not help.
-func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootstrap bool, err error) {
+func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstrap bool, err error) {
 	replies := b.others.pollNodes(ctx, b.nodesToPoll(), b.requestAdmission)
 	if err := ctx.Err(); err != nil {
-		return "", false, err
+		return nil, false, err
 	}
 	if i := slices.IndexFunc(replies, func(reply Answer) bool { return reply.admitted }); i >= 0 {
-		return "", false, b.storeAdmission(replies[i].admission)
+		return nil, false, b.storeAdmission(replies[i].admission)
 	}
 
 	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply Answer) bool { return reply.Hello.FoundingRequested })
@@ -181,28 +185,28 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 	var missing errtext.List
 	var refusals []string // of the nodes that did not admit this one
 	runningPeer := ""     // a node whose cluster has run
-	forbidden := ""       // why that cluster refuses to admit this node
+	var forbidden error   // why that cluster refuses to admit this node
 	mismatch := ""        // describes a node that has another list of founding members
 	for _, reply := range replies {
 		switch {
 		// ErrTwin: another process runs under this node's name. If this node's data are rolled back (Forgot), they are a
 		// copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
 		case errors.Is(reply.Err, peerrpc.ErrTwin) && b.data.own.Forgot:
-			return "", false, b.data.CopyError()
+			return nil, false, b.data.CopyError()
 		case errors.Is(reply.Err, peerrpc.ErrTwin):
 			missing.Add(fmt.Sprintf("%s (%v)", reply.Peer.Name, reply.Err), nil)
 		case reply.Err != nil:
 			missing.Add(reply.Peer.Name, reply.Err)
 		case reply.Hello.HasRun && reply.Hello.ClusterVersion > state.MaxClusterVersion:
-			return "", false, registry.Errorf(registry.Invalid,
+			return nil, false, registry.Errorf(registry.Invalid,
 				"node %s, which runs version %s, is at cluster version %d, but this node's version %s supports only up to %d: "+
 					"upgrade this node first",
 				reply.Peer.Name, reply.Hello.Version, reply.Hello.ClusterVersion, b.cfg.Version, state.MaxClusterVersion)
 		case reply.Hello.HasRun:
 			runningPeer = reply.Peer.Name
-			refusals = append(refusals, fmt.Sprintf("%s: %v", reply.Peer.Name, reply.refused))
+			refusals = append(refusals, fmt.Sprintf("%s: %s", reply.Peer.Name, errtext.Full(reply.refused)))
 			if errors.Is(reply.refused, registry.Forbidden) {
-				forbidden = reply.refused.Error()
+				forbidden = reply.refused
 			}
 		case b.isFounder() && !samePeers(reply.Hello.Nodes, b.cfg.Nodes):
 			mismatch = fmt.Sprintf("node %s was told the founding members %v, and this node %v: expected the same",
@@ -211,24 +215,24 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 	}
 
 	switch {
-	case forbidden != "":
-		return "an operator: " + forbidden, false, nil
+	case forbidden != nil:
+		return fmt.Errorf("an operator: %w", forbidden), false, nil
 	case runningPeer != "":
-		waitingFor = fmt.Sprintf("a leader of the cluster that %s belongs to", runningPeer)
+		waitingFor = fmt.Errorf("a leader of the cluster that %s belongs to", runningPeer)
 		if missing.Len() > 0 {
-			return waitingFor + ": there is no answer from " + missing.String(), false, nil
+			return fmt.Errorf("%w: there is no answer from %w", waitingFor, missing.Err()), false, nil
 		}
-		return errtext.WithDetails(waitingFor, refusals...), false, nil
+		return errtext.Private(waitingFor, refusals...), false, nil
 	case mismatch != "":
-		return errtext.WithDetails("the same setting 'node' on all founding members", mismatch), false, nil
+		return errtext.Private(errors.New("the same setting 'node' on all founding members"), mismatch), false, nil
 	case missing.Len() > 0 && !b.isFounder():
-		return "dcann cluster join on a member, or the other nodes: " + missing.String(), false, nil
+		return fmt.Errorf("dcann cluster join on a member, or the other nodes: %w", missing.Err()), false, nil
 	case missing.Len() > 0:
-		return "the other nodes: " + missing.String(), false, nil
+		return fmt.Errorf("the other nodes: %w", missing.Err()), false, nil
 	case !b.isFounder():
-		return errtext.WithDetails("a cluster to be started by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
+		return errtext.Private(errors.New("a cluster to be started by its founding members"), fmt.Sprint(b.cfg.Nodes)), false, nil
 	}
-	return "", true, nil
+	return nil, true, nil
 }
 
 // bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty.

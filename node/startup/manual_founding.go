@@ -2,6 +2,7 @@ package startup
 
 import (
 	"context"
+	"errors"
 
 	"github.com/dcann/dcann/internal/timeutil"
 )
@@ -20,7 +21,7 @@ func (b *startup) mayFound() bool {
 // awaitOperator waits until a node without peers may found its registry.
 func (b *startup) awaitOperator(ctx context.Context) error {
 	if !b.mayFound() {
-		b.cfg.OnWait(waitingForOperator)
+		b.reportWait(errors.New(waitingForOperator))
 	}
 
 	for !b.mayFound() {

@@ -3,6 +3,7 @@ package startup
 import (
 	"bytes"
 	"context"
+	"fmt"
 
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -22,7 +23,6 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 		return err
 	}
 
-	reported := ""
 	for {
 		with, waitingFor, err := b.checkPeersRestored(ctx, local)
 		if err != nil {
@@ -32,10 +32,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 			return b.data.recordRestoredMembers(local, with)
 		}
 
-		if waitingFor != reported {
-			reported = waitingFor
-			b.cfg.OnWait(waitingFor)
-		}
+		b.reportWait(waitingFor)
 		if !timeutil.Sleep(ctx, Poll) {
 			return ctx.Err()
 		}
@@ -46,7 +43,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 // starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
 // that are missing. The error's kind is Invalid when waiting does not help.
 func (b *startup) checkPeersRestored(ctx context.Context,
-	local *restoreRecord) (with map[string][]byte, waitingFor string, err error) {
+	local *restoreRecord) (with map[string][]byte, waitingFor, err error) {
 	with = map[string][]byte{b.cfg.Name: local.Life}
 	replies := b.others.pollNodes(ctx, peersOf(b.data.Members()), b.sendHello)
 	fromSameBackup := func(remote *restoreRecord) bool {
@@ -59,7 +56,7 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 		remote := reply.Hello.Restored
 		sameBackup := reply.Err == nil && reply.Hello.HasRun && fromSameBackup(remote)
 		if sameBackup && bytes.Equal(remote.With[b.cfg.Name], local.Life) {
-			return remote.With, "", nil
+			return remote.With, nil, nil
 		}
 	}
 
@@ -77,21 +74,21 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 		case !other.HasRun: // an empty node
 			missing.Add(name+" (it has no data: restore the same backup there)", nil)
 		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
-			return nil, "", registry.Errorf(registry.Invalid,
+			return nil, nil, registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
 				b.cfg.Name, name, local.Index, remote.Index)
 		case !fromSameBackup(remote) || remote.With != nil: // never restored, or started without this node
-			return nil, "", errRestoredAlone(name, b.cfg.Name)
+			return nil, nil, errRestoredAlone(name, b.cfg.Name)
 		default:
 			with[name] = remote.Life
 		}
 	}
 
 	if missing.Len() > 0 {
-		return nil, "the other nodes that are restored: " + missing.String(), nil
+		return nil, fmt.Errorf("the other nodes that are restored: %w", missing.Err()), nil
 	}
-	return with, "", nil
+	return with, nil, nil
 }
 
 // errRestoredAlone is the error for the restored node name, whose peer other is running without that restore.

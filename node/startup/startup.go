@@ -30,7 +30,7 @@ type Config struct {
 	HeartbeatTimeout, FoundingWait time.Duration
 	Clock                          clock.Clocks
 
-	OnWait  func(what string)
+	OnWait  func(what error)
 	OpenLog func(path string) (raftlog.File, error)
 }
 
@@ -42,7 +42,8 @@ type startup struct {
 	others     *Others
 	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
 
-	foundingAtPeer bool // the last poll found a peer at which an operator requests the founding
+	foundingAtPeer bool   // the last poll found a peer at which an operator requests the founding
+	reportedWait   string // what cfg.OnWait was told last
 }
 
 // Ready is the result of Prepare: a node that may start Raft.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -16,8 +17,7 @@ const (
 	strandPeriod     = 24 * time.Hour
 )
 
-// checkAcceptanceLimits checks a statement that is otherwise valid. The error's kind is Forbidden or Quota. A Quota error has the
-// passport's head, by which a client tells it from the limit on its address.
+// checkAcceptanceLimits checks a statement that is otherwise valid. The error's kind is Forbidden or Quota.
 func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider acceptingProvider, passport *record, strand *strandRow) error {
 	if provider.revoked && acc.Accepted {
 		return registry.Errorf(registry.Forbidden,
@@ -51,7 +51,7 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 		return err
 	}
 
-	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Head: passport.lineage.Head,
+	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Head: passport.lineage.Head, Cause: cause.StrandLimit,
 		Detail: fmt.Sprintf("strand %s has used up its %d acceptances and withdrawals a day: try again in %v",
 			acc.Strand, strandStatements, wait.Round(time.Second))}
 }

@@ -4,9 +4,11 @@ package health
 // as the network or the disk. A failed check gives the node a grade: impaired, or unable to lead.
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -29,10 +31,17 @@ type Assessment struct {
 	Recovering Faults // ended less than recoveryPeriod ago
 
 	OnlyBehind bool // the store has a fault, and of its checks only that of the backlog fails
+
+	errs map[wire.Ability]error // the error behind each fault
 }
 
 // All returns the active faults, followed by the ones that have just ended.
 func (a Assessment) All() Faults { return slices.Concat(a.Active, a.Recovering) }
+
+// Warning returns one of the faults as an error whose text anybody may see. The fault's Reason is only for the operator.
+func (a Assessment) Warning(fault wire.HealthFault) error {
+	return fmt.Errorf("this node is %s: %w", describeGrade(fault.Fitness), a.errs[fault.Ability])
+}
 
 // Recovered reports whether the node has faults, but all of them have just ended.
 func (a Assessment) Recovered() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
@@ -45,9 +54,10 @@ type pastFailure struct {
 
 // assess decides how healthy a node is, from the current results of its checks and from their past failures.
 func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) Assessment {
-	var a Assessment
+	a := Assessment{errs: map[wire.Ability]error{}}
 	for _, r := range firstFailures(results) {
-		a.Active = append(a.Active, NewFault(r.Ability, r.grade, r.err.Error()))
+		a.Active = append(a.Active, NewFault(r.Ability, r.grade, errtext.Full(r.err)))
+		a.errs[r.Ability] = r.err
 	}
 
 	storeFailures := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Ability != wire.AbilityStore || r.err == nil })
@@ -57,8 +67,8 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 		failure, ok := past[r.Ability]
 		recent := ok && now.Sub(failure.at) < recoveryPeriod
 		if recent && !a.All().Has(r.Ability) {
-			reason := "until a moment ago, " + failure.err.Error()
-			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, reason))
+			a.errs[r.Ability] = fmt.Errorf("until a moment ago, %w", failure.err)
+			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.Full(a.errs[r.Ability])))
 		}
 	}
 	return a

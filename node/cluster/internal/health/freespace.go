@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -74,6 +75,7 @@ func (f *FreeSpace) Check(priority Priority) error {
 		Detail: fmt.Sprintf("the registry's disk is nearly full, %d MiB free: expected at least %d MiB; nothing was written",
 			free>>20, f.floor(priority)>>20),
 		RetryAfter: DiskFullRetryAfter,
+		Cause:      cause.DiskFull,
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/internal/peertext"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
@@ -16,17 +16,19 @@ import (
 // The errors that a client gets from a node that has stopped working. Their kind is Unavailable.
 var (
 	// ErrClosing is returned during and after an orderly shutdown.
-	ErrClosing = &registry.Error{
+	ErrClosing = peerrpc.Planned(&registry.Error{
 		Kind:       registry.Unavailable,
-		Detail:     peertext.ShuttingDown,
+		Detail:     peerrpc.ShuttingDown,
 		RetryAfter: peerrpc.RetryAfter,
-	}
+		Cause:      cause.Stopping,
+	})
 
 	// ErrStopped is returned after the node has failed.
 	ErrStopped = &registry.Error{
 		Kind:       registry.Unavailable,
-		Detail:     "the node has stopped after a fault of its own: outcome unknown, safe to retry elsewhere",
+		Detail:     "the node has stopped after a fault of its own: ask another",
 		RetryAfter: 10 * peerrpc.RetryAfter,
+		Cause:      cause.Stopping,
 	}
 )
 

@@ -67,8 +67,9 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 	}
 
 	address, _ := c.Others.AddressOf(name)
-	message := "node " + name + " is already running with its data: a second node uses its name and certificate; stop one of them"
-	return registry.Errorf(registry.Forbidden, "%s", errtext.WithDetails(message, "it is already running at "+address))
+	err = registry.Errorf(registry.Forbidden,
+		"node %s is already running with its data: a second node uses its name and certificate; stop one of them", name)
+	return errtext.Private(err, "it is already running at "+address)
 }
 
 // demote returns nil once the committed configuration has the member as a nonvoter.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/internal/event"
@@ -110,6 +111,9 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	err := c.Others.Call(ctx, leader, peerrpc.MethodMembership, request, nil)
 	if errors.Is(err, peerrpc.ErrNotSent) {
 		return peerrpc.ErrNoLeader
+	}
+	if _, unanswered := errors.AsType[*peerrpc.Unreached](err); unanswered {
+		return cause.OutcomeUnknown.Attach(err)
 	}
 	return err
 }
@@ -239,6 +243,6 @@ func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) erro
 	case lifecycle.NotAppended(err):
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
-	return peerrpc.Unavailable("the change of the members was not confirmed: %v; "+
-		"see dcann cluster status --config FILE, and try again", err)
+	return cause.OutcomeUnknown.Attach(peerrpc.Unavailable("the change of the members was not confirmed: %v; "+
+		"see dcann cluster status --config FILE, and try again", err))
 }

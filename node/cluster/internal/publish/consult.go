@@ -9,9 +9,9 @@ package publish
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/logsigner"
@@ -66,7 +66,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		return err
 	}
 	if consultErr != nil {
-		return fmt.Errorf("%w: %w", errUnconfirmed, consultErr)
+		return errtext.Private(errUnconfirmed, errtext.ForOperator(consultErr))
 	}
 
 	c.consulted = true

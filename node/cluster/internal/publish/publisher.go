@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/logsigner"
@@ -128,7 +129,7 @@ func (p *Publisher) logFailure(err error) {
 	p.failure.Store(&failure{term: p.Leader.Leading(), err: err})
 	if time.Since(p.failureLoggedAt) > failureLogInterval {
 		p.failureLoggedAt = time.Now()
-		p.Event(event.PublishingFailed, "the log is not published: "+err.Error(), "error", err)
+		p.Event(event.PublishingFailed, "the log is not published: "+errtext.Full(err), "error", errtext.Full(err))
 	}
 }
 

@@ -5,7 +5,7 @@ package publish
 import (
 	"cmp"
 	"errors"
-	"strings"
+	"fmt"
 
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -22,25 +22,18 @@ type publicError string
 
 func (e publicError) Error() string { return string(e) }
 
-// Warning returns why the log is not published, or "" if this node knows no reason. It may end in details for the operator
-// (errtext.WithDetails). It leaves out a fault of the signer and a witness's objection, which have their own warnings.
-func (p *Publisher) Warning() string {
+// Warning returns why the log is not published, or nil if this node knows no reason. It may have details for the operator
+// (errtext.Private). It leaves out a fault of the signer and a witness's objection, which have their own warnings.
+func (p *Publisher) Warning() error {
 	err := cmp.Or(p.Signer.checkFirstKey(), p.lastFailure())
 	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Active()) > 0 {
-		return ""
+		return nil
 	}
 
-	summary := errtext.CauseOrLog(err)
-	if public, ok := errors.AsType[publicError](err); ok {
-		summary = public.Error()
+	if _, public := errors.AsType[publicError](err); !public {
+		err = errtext.Private(errors.New(errtext.CauseOrLog(err)), errtext.ForOperator(err))
 	}
-
-	warning := "the log is not published: " + summary
-	if summary != err.Error() {
-		details := strings.TrimPrefix(errtext.ForOperator(err), summary+": ")
-		warning = errtext.WithDetails(warning, details)
-	}
-	return strings.ToValidUTF8(warning, "?") // it travels between nodes
+	return fmt.Errorf("the log is not published: %w", err)
 }
 
 // lastFailure returns the error of the last attempt to publish, if this node has led since then.

@@ -144,7 +144,7 @@ func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport
 	if trust.IsQuorum(reached) {
 		return nil
 	}
-	return errors.New(failed.String())
+	return failed.Err()
 }
 
 // probeHTTP returns nil if a server answers a GET of url. 404 and 405 count, because a witness need not serve a page there.
@@ -163,5 +163,5 @@ func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) err
 	if status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed {
 		return nil
 	}
-	return cause.Status(status).Attach(fmt.Errorf("status %d", status))
+	return cause.Status(status)
 }

@@ -3,6 +3,7 @@ package transport
 // This file has the methods of Filter for the messages that Raft sends.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -36,7 +37,7 @@ func (f *Filter) AppendEntries(
 
 	stream.inFlightSince.Store(new(time.Now()))
 	err := f.Transport.AppendEntries(id, target, request, response)
-	stream.lastErr.Set(err)
+	stream.lastErr.Set(withoutCodec(err))
 	stream.backingOff.Store(err != nil || !response.Success)
 	sentAt := stream.inFlightSince.Swap(nil)
 	if err == nil {
@@ -115,4 +116,12 @@ func (f *Filter) RequestPreVote(
 		return err
 	}
 	return preVoter.RequestPreVote(id, target, request, response)
+}
+
+// withoutCodec returns the network's error that Raft's codec has wrapped, which errors.As would not find.
+func withoutCodec(err error) error {
+	if wrapper, ok := err.(interface{ Cause() error }); ok {
+		return cmp.Or(wrapper.Cause(), err)
+	}
+	return err
 }

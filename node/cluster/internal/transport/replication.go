@@ -102,5 +102,5 @@ func (r *Replication) check() error {
 		return nil
 	}
 	return fmt.Errorf("node %s gets no response to its Raft entries: check the MTU of the network between the nodes, "+
-		"and the disks of the voters %s", r.Name, stalled.String())
+		"and the disks of the voters %w", r.Name, stalled.Err())
 }
