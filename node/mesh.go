@@ -143,7 +143,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answe
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
 		served := l.runningCalls.Run(func() { answerCall(w, r, answer) })
 		if !served {
-			service.Refuse(w, http.StatusServiceUnavailable, cause.Stopping.Errorf("this node is shutting down"))
+			service.Refuse(w, http.StatusServiceUnavailable, "this node is shutting down", cause.Stopping)
 		}
 	})
 
@@ -171,7 +171,7 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
 	from, _ := r.Context().Value(peerName{}).(string)
 	reply, err := answer(r.Context(), from, r.PathValue("method"), request)
 	if err != nil {
-		service.Refuse(w, http.StatusBadRequest, err)
+		service.Refuse(w, http.StatusBadRequest, err.Error(), cause.Of(err))
 		return
 	}
 

@@ -22,7 +22,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/attestor/attest"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -103,9 +105,9 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})
 		return
 	}
-	if a.NotReady() != nil {
+	if err := a.NotReady(); err != nil {
 		requestlog.SetReason(w, "not ready")
-		http.Error(w, "This attestor is unavailable. Please try again later.", http.StatusServiceUnavailable)
+		service.Refuse(w, http.StatusServiceUnavailable, "This attestor is unavailable. Please try again later.", cause.Of(err))
 		return
 	}
 

@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -63,7 +65,7 @@ func (c *Coalition) Handler() http.Handler {
 				_, _ = io.WriteString(w, t.Text+"\n")
 			}
 		case c.offer.Load() == nil:
-			http.Error(w, "The coalition is not ready.", http.StatusServiceUnavailable)
+			service.Refuse(w, http.StatusServiceUnavailable, "The coalition is not ready.", cause.NotAccepting)
 		default:
 			mux.ServeHTTP(w, r)
 		}

@@ -100,9 +100,8 @@ func (c *call) writeBody(status int, mediaType string, text []byte) error {
 // writeError sends a problem document (RFC 9457), or at the token endpoint an OAuth error (RFC 6749).
 func (c *call) writeError(e *grant.Error) {
 	status := vault.StatusOf(e.Reason)
-	p := vault.Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor, Exp: e.Exp, Ended: e.Ended}
-	if e.RetryAfter > 0 {
-		p.RetryAfter = int64((e.RetryAfter + time.Second - 1) / time.Second) // rounded up
+	p := vault.ProblemOf(e)
+	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
 	}
 

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/uploads"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/registry"
@@ -91,7 +92,7 @@ func (rt *router) route(c *call) error {
 	if rt.provider.Identity() == nil {
 		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
-				RetryAfter: 5 * time.Second}
+				RetryAfter: 5 * time.Second, Cause: cause.Among(err)}
 		}
 	}
 	c.issuer = rt.issuers.ForRequest(c.r)
@@ -189,6 +190,13 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 	}
 
 	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.Claim(c.w), "error", err)
+
+	// A database or an upstream that fails to respond may still have stored a write.
+	why := cause.Of(err)
+	if c.route != "token" && c.r.Method != http.MethodGet && c.r.Method != http.MethodHead {
+		why = cause.OutcomeUnknown
+	}
+
 	switch {
 	case errors.Is(err, jws.ErrExternalSigner):
 		return grants.ErrCannotSign
@@ -199,11 +207,12 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 			RetryAfter: 5 * time.Second}
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, rollback.ErrStoreReplaced):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
-			RetryAfter: 5 * time.Second}
+			RetryAfter: 5 * time.Second, Cause: why.Err()}
 	case errors.Is(err, vault.UpstreamFailed) && errors.Is(err, errors.ErrUnsupported):
 		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate lists no folders: ask for files by name")
 	case errors.Is(err, vault.UpstreamFailed):
-		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate failed; try again later")
+		return &grant.Error{Reason: vault.UpstreamFailed, Detail: "the store behind this gate failed; try again later",
+			Cause: why.Err()}
 	}
 	return grant.Errorf(vault.Internal, "the vault failed; its provider's log says why")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
@@ -69,7 +70,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 			out.WriteHeader(http.StatusConflict)
 			fmt.Fprintln(out, int64(size))
 		case status != 0:
-			http.Error(out, err.Error(), status)
+			service.Refuse(out, status, err.Error(), cause.Of(err))
 		default:
 			w.config.Log.Error("cannot cosign", "request_id", requestlog.Claim(out), "error", err)
 			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server's log",

@@ -22,7 +22,7 @@ certificate-expired certificate-untrusted certificate-name certificate-invalid o
 own-authority-untrusted own-certificate-refused no-https only-https proxy-unreachable proxy-refuses
 proxy-no-tunnel proxy-failed no-such-host dns-failed address-not-public connection-refused
 connection-reset no-route network-unreachable timeout stopping overloaded not-member not-accepting
-too-many-connections address-unknown redirect web-page no-witness-quorum seal-too-old no-leader
+too-many-connections address-unknown redirect web-page no-witness-quorum seal-too-old clock-suspect no-leader
 untrusted-log rate-limit creation-limit record-limit strand-limit`
 
 func TestPublishedCodesStay(t *testing.T) {

@@ -65,6 +65,7 @@ const (
 	WebPage            Cause = "web-page"
 	NoQuorum           Cause = "no-witness-quorum"
 	SealTooOld         Cause = "seal-too-old"
+	ClockSuspect       Cause = "clock-suspect"
 	NoLeader           Cause = "no-leader"
 	UntrustedLog       Cause = "untrusted-log"
 )
@@ -131,6 +132,7 @@ var table = []struct {
 	{WebPage, "it answers with a web page"},
 	{NoQuorum, "the checkpoint lacks cosignatures from witnesses"},
 	{SealTooOld, "its seal is too old, or this machine's clock is ahead"},
+	{ClockSuspect, "its node suspects its own clock"},
 	{NoLeader, "its node has no leader"},
 	{UntrustedLog, "its log or key is not trusted here: get the new trust file, or a newer root zone"},
 

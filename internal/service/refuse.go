@@ -6,10 +6,10 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Refuse sends err as plain text, with the code of its cause in a header.
-func Refuse(w http.ResponseWriter, status int, err error) {
-	if why := cause.Of(err); why != "" {
+// Refuse is like http.Error, and sends the code of a cause, if there is one, in a header.
+func Refuse(w http.ResponseWriter, status int, text string, why cause.Cause) {
+	if why != "" {
 		w.Header().Set(cause.Header, string(why))
 	}
-	http.Error(w, err.Error(), status)
+	http.Error(w, text, status)
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
@@ -134,7 +135,7 @@ func (w *Watch) Check(leads bool) error {
 	if warning == noWarning {
 		return nil
 	}
-	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter}
+	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter, Cause: cause.ClockSuspect}
 }
 
 func (w *Watch) report(kind event.Kind, what string) {

@@ -165,7 +165,7 @@ func (l *leadership) Explain(err error) error {
 
 	// Raft leads but this node may not propose, which can be because of its clock.
 	if fault := l.clockFault.Get(); fault != nil {
-		return fault
+		return cause.ClockSuspect.Attach(fault)
 	}
 	if startup.SoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
 		if warning := l.clocks.Warning(health.AsLeader); warning != nil {

@@ -3,10 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"net/http/httptrace"
 	"sync/atomic"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -19,16 +19,9 @@ type writeTries struct {
 // begin counts a try. Make its request with the returned context, and pass its error to record.
 func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(error)) {
 	w.all.Add(1)
-
-	// A transport that reports neither event may have sent the request.
-	var connecting, connected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { connecting.Store(true) },
-		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
-	})
+	ctx, notSent := outbound.TraceSending(ctx)
 	return ctx, func(err error) {
-		notSent := connecting.Load() && !connected.Load()
-		if !notSent && !provesNotStored(err) {
+		if !notSent() && !provesNotStored(err) {
 			w.mayBeTaken.Add(1)
 		}
 	}

@@ -53,6 +53,15 @@ func Refused(err error) bool {
 	return reason != "" && reason != Unauthorised && !Temporary(err)
 }
 
+// unanswered gives err the cause "outcome-unknown" if r is a write that was sent, and the gate's answer to it has not come.
+func unanswered(r *http.Request, err error) error {
+	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
+	if e, ok := errors.AsType[*grant.Error](err); ok && e.Reason == Unreachable && !reads {
+		e.Cause = cause.OutcomeUnknown
+	}
+	return err
+}
+
 // CheckAnswer returns nil if the answer to r is the gate's own, whatever its status. Otherwise it closes the body, and the
 // reason is Unreachable, or RateLimited or TooLarge for those limits of a proxy. The methods of Session call it themselves.
 func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
@@ -180,10 +189,11 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 func (g *Gate) decode(answer *http.Response, v any) error {
 	defer answer.Body.Close()
 	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
-		return grant.Errorf(Unreachable, "the answer from %s did not come from a gate: %s", g.Issuer, plainError(err))
+		err = grant.Errorf(Unreachable, "the answer from %s did not come from a gate: %s", g.Issuer, plainError(err))
+		return unanswered(answer.Request, err)
 	}
 	if !marked(answer.Header) && !complete(v) {
-		return foreign("the vault at "+g.Issuer, answer)
+		return unanswered(answer.Request, foreign("the vault at "+g.Issuer, answer))
 	}
 	return nil
 }
@@ -220,7 +230,7 @@ func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ err
 	}
 	holds, err := readBack()
 	if err != nil {
-		return grant.Errorf(Unreachable, "the vault at %s has not confirmed the change: %v", g.Issuer, err)
+		return unanswered(answer.Request, grant.Errorf(Unreachable, "the vault at %s has not confirmed the change: %v", g.Issuer, err))
 	}
 	if !holds {
 		return foreign("the vault at "+g.Issuer, answer)

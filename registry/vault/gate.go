@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/httpheader"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -169,6 +170,7 @@ func (g *Gate) PathOf(location string) (path string, ok bool) {
 
 // send makes one request. The caller closes the body of the answer, which is the gate's and has a status of 2xx.
 func (g *Gate) send(ctx context.Context, method, address string, header http.Header, body io.Reader) (*http.Response, error) {
+	ctx, notSent := outbound.TraceSending(ctx)
 	r, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, grant.Errorf(Invalid, "%v", err)
@@ -185,14 +187,18 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 		return nil, err
 	}
 	if err != nil {
-		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plainError(err))
+		err = grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plainError(err))
+		if notSent() {
+			return nil, err
+		}
+		return nil, unanswered(r, err)
 	}
 
 	if err := g.CheckAnswer(r, answer); err != nil {
 		if strings.HasPrefix(r.URL.Path, WellKnown) {
 			return nil, discoveryError(err, answer.StatusCode)
 		}
-		return nil, err
+		return nil, unanswered(r, err)
 	}
 	if answer.StatusCode/100 == 2 {
 		return answer, nil

@@ -116,6 +116,19 @@ type Problem struct {
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error
 }
 
+// causes are the causes that follow from a reason.
+var causes = map[grant.Reason]cause.Cause{Damaged: cause.FileDamaged, Full: cause.DiskFull, RateLimited: cause.RateLimit}
+
+// ProblemOf returns the members of a refusal that both of its forms have.
+func ProblemOf(e *grant.Error) Problem {
+	p := Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor, Exp: e.Exp, Ended: e.Ended}
+	p.RetryAfter = int64((max(e.RetryAfter, 0) + time.Second - 1) / time.Second) // rounded up
+	if e.Reason != Internal {
+		p.Cause = string(causes[e.Reason].Or(cause.Of(e)))
+	}
+	return p
+}
+
 // err turns the problem of an answer with this status back into an error. The text is a stranger's.
 func (p Problem) err(status int) *grant.Error {
 	e := &grant.Error{Reason: p.Reason, Detail: plain(p.Detail + p.Description), Provider: p.Provider, Successor: p.Successor,
@@ -124,10 +137,7 @@ func (p Problem) err(status int) *grant.Error {
 		e.Reason = cmp.Or(ReasonOf(status), Unreachable)
 	}
 
-	e.Cause = cause.Remote(p.Cause)
-	if e.Reason == Damaged {
-		e.Cause = cause.Among(e.Cause, cause.FileDamaged)
-	}
+	e.Cause = cause.Remote(cmp.Or(p.Cause, string(causes[e.Reason])))
 
 	if e.Detail == "" {
 		e.Detail = "the vault answered: " + http.StatusText(status)

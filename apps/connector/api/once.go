@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -99,10 +100,13 @@ func (c *call) once(do func(context.Context, *attempt) (appended, error)) error 
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), (leaseTime-appendTime)/2)
 	defer cancel()
 	if err := c.Rows.Update(ctx, t.settle); err != nil {
-		return err
+		failure = err
 	}
 
-	if failure != nil {
+	switch {
+	case failure != nil && (t.Sent || t.Answer != nil):
+		return cause.OutcomeUnknown.Attach(failure)
+	case failure != nil:
 		return failure
 	}
 	return c.json(http.StatusCreated, answer)
@@ -131,7 +135,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	case t.Answer != nil:
 		return nil
 	case now.Before(t.Until):
-		return &grant.Error{Reason: InProgress, RetryAfter: time.Second,
+		return &grant.Error{Reason: InProgress, RetryAfter: time.Second, Cause: cause.OutcomeUnknown,
 			Detail: "a request with this Idempotency-Key is under way: try again"}
 	case !t.Until.IsZero(): // the connector that held the lease has died
 		t.Sent = true

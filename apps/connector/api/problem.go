@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -55,6 +56,7 @@ const ErrorLine = `{"error":`
 
 func (c *call) problem(err error) Problem {
 	p := Problem{Reason: grant.ReasonOf(err), Detail: err.Error()}
+	why := cause.Of(err)
 	switch {
 	case p.Reason != "":
 	case errors.Is(err, customers.ErrNotFound):
@@ -66,11 +68,15 @@ func (c *call) problem(err error) Problem {
 	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
 		p.Reason = vault.Unreachable
 		p.Detail = "no answer came in time: try again later"
+		why = why.Or(cause.Timeout)
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
 		c.Log.Warn("an API request failed, because the connector's store is full or unavailable",
 			"route", c.r.Pattern, "request_id", requestlog.ID(c.w), "error", err)
 		p.Reason = vault.Unavailable
 		p.Detail = "the connector's store is full or does not answer: try again later"
+		if errors.Is(err, storage.ErrFull) {
+			why = why.Or(cause.DiskFull)
+		}
 		if errors.Is(err, storage.ErrReadOnly) {
 			p.Detail = "the connector's database is read-only: check whether its disk is full"
 		}
@@ -81,6 +87,9 @@ func (c *call) problem(err error) Problem {
 		p.Detail = "the connector has failed: its log says why"
 	}
 
+	if p.Reason != vault.Internal {
+		p.Cause = string(why)
+	}
 	p.Status = cmp.Or(statuses[p.Reason], vault.StatusOf(p.Reason))
 	p.Title = http.StatusText(p.Status)
 	p.Temporary = vault.Temporary(p.Reason) || p.Reason == vault.Moving || p.Reason == InProgress

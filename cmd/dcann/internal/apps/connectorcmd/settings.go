@@ -144,8 +144,8 @@ func (r *role) addScope(e process.Entry) error {
 	}
 
 	ask, err := read()
-	if err != nil { // it names flags
-		return fmt.Errorf("%s (line %d)", strings.ReplaceAll(err.Error(), "--", ""), e.Line)
+	if err != nil {
+		return fmt.Errorf("%v (line %d, where each flag is a setting without the dashes)", err, e.Line)
 	}
 	r.settings.Scopes[e.Name] = login.Scope{Permission: ask.Permission, Months: *months, Life: ask.Life, Links: ask.Links}
 	return nil

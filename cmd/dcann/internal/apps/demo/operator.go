@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -64,5 +64,5 @@ func (n *process) suspectsClock(ctx context.Context) bool {
 	defer answer.Body.Close()
 
 	reason, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
-	return err == nil && answer.StatusCode != http.StatusOK && bytes.Contains(reason, []byte("clock"))
+	return err == nil && cause.Of(wire.ReadProblem(answer.StatusCode, answer.Header, reason, time.Now())) == cause.ClockSuspect
 }

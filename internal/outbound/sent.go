@@ -1,0 +1,18 @@
+package outbound
+
+import (
+	"context"
+	"net/http/httptrace"
+	"sync/atomic"
+)
+
+// TraceSending returns a context for one request. Once the request has failed, notSent reports whether it never got a connection,
+// so that the server cannot have acted on it. It is false if the transport reports nothing.
+func TraceSending(ctx context.Context) (_ context.Context, notSent func() bool) {
+	var connecting, connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { connecting.Store(true) },
+		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+	})
+	return ctx, func() bool { return connecting.Load() && !connected.Load() }
+}
