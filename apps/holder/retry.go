@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -16,34 +16,18 @@ import (
 // Persist retries try while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
 // Sessions already retry all requests except uploads, whose content only the caller can read again.
 func (dev *Device) Persist(ctx context.Context, try func() error) error {
-	for began := time.Now(); ; {
-		err := try()
+	began := time.Now()
+	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
-		if !ok || !dev.waitOut(ctx, refusal, began) {
-			return err
+		if !ok || !vault.Temporary(refusal) {
+			return false, 0
 		}
+		if refusal.Reason == vault.RateLimited { // only a rate limit is waited out for longer than Retry
+			return true, max(refusal.RetryAfter, time.Second)
+		}
+		return refusal.RetryAfter > 0 && time.Since(began)+refusal.RetryAfter <= dev.Retry, refusal.RetryAfter
 	}
-}
-
-// waitOut sleeps for an error's Retry-After time, and reports whether to retry. began is the time of the first attempt.
-func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time.Time) bool {
-	pause := refusal.RetryAfter
-	limit := dev.Retry
-	if refusal.Reason == vault.RateLimited {
-		pause = max(pause, time.Second)
-		limit = max(limit, dev.StallLimit)
-	}
-
-	if pause <= 0 || !vault.Temporary(refusal) {
-		return false
-	}
-	deadline, bounded := ctx.Deadline()
-	pastDeadline := bounded && time.Until(deadline) < pause
-	if time.Since(began)+pause > limit || pastDeadline {
-		return false
-	}
-
-	return timeutil.Sleep(ctx, pause)
+	return retry.Run(ctx, retry.Policy{For: max(dev.Retry, dev.StallLimit), If: temporary}, try)
 }
 
 // retrying is an http.RoundTripper that retries like Device.Persist, if the request's body can be replayed.
@@ -69,29 +53,33 @@ func (t retrying) send(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
-	for began := time.Now(); ; {
-		answer, err := t.send(r)
-		if err != nil || r.Body != nil && r.GetBody == nil {
-			return answer, err
-		}
+func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) {
+	if r.Body != nil && r.GetBody == nil {
+		return t.send(r)
+	}
 
-		refusal := &grant.Error{Reason: vault.RateLimited, RetryAfter: vault.RetryAfter(answer.Header)}
-		if answer.StatusCode == http.StatusServiceUnavailable {
-			refusal.Reason = vault.Unavailable
-		} else if answer.StatusCode != http.StatusTooManyRequests {
-			return answer, nil
-		}
-		if !t.device.waitOut(r.Context(), refusal, began) {
-			return answer, nil
-		}
-
-		answer.Body.Close()
-		r = r.Clone(r.Context())
-		if r.GetBody != nil {
-			if r.Body, err = r.GetBody(); err != nil {
-				return nil, err
+	// The caller gets the last try's answer and err, so Persist sees only the statuses that it may wait out.
+	_ = t.device.Persist(r.Context(), func() error {
+		if answer != nil {
+			answer.Body.Close()
+			answer = nil
+			r = r.Clone(r.Context())
+			if r.GetBody != nil {
+				if r.Body, err = r.GetBody(); err != nil {
+					return nil
+				}
 			}
 		}
-	}
+
+		answer, err = t.send(r)
+		switch {
+		case err != nil:
+		case answer.StatusCode == http.StatusTooManyRequests:
+			return &grant.Error{Reason: vault.RateLimited, RetryAfter: vault.RetryAfter(answer.Header)}
+		case answer.StatusCode == http.StatusServiceUnavailable:
+			return &grant.Error{Reason: vault.Unavailable, RetryAfter: vault.RetryAfter(answer.Header)}
+		}
+		return nil
+	})
+	return answer, err
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/holder/advice"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"
@@ -242,20 +242,16 @@ func (vs *Vaults) disclose(ctx context.Context, d registry.Disclosure) (vault.Pl
 // awaitReady resends a disclosure until the gate finds it in the proved record. The gate may be reading from a lagging
 // node.
 func (vs *Vaults) awaitReady(ctx context.Context, d registry.Disclosure) error {
-	end := time.Now().Add(vs.device.Patience)
-	for pause := 250 * time.Millisecond; ; pause *= 2 {
+	notReady := registry.Errorf(registry.Unavailable, "strand %s is in your passport, but its vault does not see that yet: "+
+		"try again in a moment", d.Strand.ID)
+	policy := retry.Policy{For: vs.device.Patience, First: 250 * time.Millisecond, Max: vs.device.Patience, If: retry.On(notReady)}
+	return retry.Run(ctx, policy, func() error {
 		place, err := vs.disclose(ctx, d)
-		if err != nil || place.State == vault.Ready {
-			return err
+		if err == nil && place.State != vault.Ready {
+			return notReady
 		}
-		if time.Now().Add(pause).After(end) {
-			return registry.Errorf(registry.Unavailable, "strand %s is in your passport, but its vault does not see that yet: "+
-				"try again in a moment",
-				d.Strand.ID)
-		}
-
-		timeutil.Sleep(ctx, pause)
-	}
+		return err
+	})
 }
 
 // Tags returns the tags of all current strands.

@@ -1,15 +1,17 @@
 // Package hostfs hides the ways in which files on Windows and macOS differ from files on Linux: they are briefly locked by
 // their readers, the system adds files of its own, and some names are not allowed. Code that runs on a user's own computer
-// calls it in place of package os. It needs only the standard library.
+// calls it in place of package os.
 package hostfs
 
 import (
+	"context"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/dcann/dcann/internal/retry"
 )
 
 const (
@@ -33,15 +35,10 @@ func Retry(operation func() error) error {
 }
 
 func retryWhileInUse(operation func() error) error {
-	deadline := time.Now().Add(retryTimeout)
-	for {
-		err := operation()
-		inUse := errors.Is(err, errAccessDenied) || errors.Is(err, errSharingViolation)
-		if !inUse || time.Now().After(deadline) {
-			return err
-		}
-		time.Sleep(rand.N(maxPause))
+	inUse := func(err error) (bool, time.Duration) {
+		return errors.Is(err, errAccessDenied) || errors.Is(err, errSharingViolation), 0
 	}
+	return retry.Run(context.Background(), retry.Policy{For: retryTimeout, First: maxPause, Jitter: true, If: inUse}, operation)
 }
 
 // Open is os.Open with Retry.

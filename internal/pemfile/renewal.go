@@ -1,9 +1,12 @@
 package pemfile
 
 import (
+	"context"
 	"errors"
 	"os"
 	"time"
+
+	"github.com/dcann/dcann/internal/retry"
 )
 
 const (
@@ -17,15 +20,10 @@ const (
 // A renewal replaces one file after the other, and cp empties each before it writes. So for a few seconds, load is called
 // again while it finds a mismatched pair or an empty file. Any other error is returned at once.
 func AwaitRenewal(load func() error, files ...string) error {
-	deadline := time.Now().Add(renewalTimeout)
-	for {
-		err := load()
-		halfRenewed := errors.Is(err, ErrMismatch) || errors.Is(err, errEmpty)
-		if !halfRenewed || !canReadAgain(files) || !time.Now().Before(deadline) {
-			return err
-		}
-		time.Sleep(renewalPoll)
+	halfRenewed := func(err error) (bool, time.Duration) {
+		return (errors.Is(err, ErrMismatch) || errors.Is(err, errEmpty)) && canReadAgain(files), 0
 	}
+	return retry.Run(context.Background(), retry.Policy{For: renewalTimeout, First: renewalPoll, If: halfRenewed}, load)
 }
 
 // canReadAgain reports whether all files are regular. Opening a pipe for the second time may block forever.

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -66,17 +66,12 @@ func (c *Client) OrganisationPages(ctx context.Context, q wire.OrganisationQuery
 
 // organisationsWithinQuota fetches one page, and waits as Retry-After says while the node's rate limit refuses it.
 func (c *Client) organisationsWithinQuota(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
-	deadline := time.Now().Add(maxQuotaWait)
-	for {
-		page, err := c.Organisations(ctx, q)
-		wait := retryAfter(err)
-		if !errors.Is(err, registry.Quota) || wait <= 0 || wait > time.Until(deadline) {
-			return page, err
-		}
-		if !timeutil.Sleep(ctx, wait) {
-			return page, err
-		}
+	limited := func(err error) (bool, time.Duration) {
+		return errors.Is(err, registry.Quota) && retryAfter(err) > 0, retryAfter(err)
 	}
+	return retry.Do(ctx, retry.Policy{For: maxQuotaWait, If: limited}, func() (wire.OrganisationPage, error) {
+		return c.Organisations(ctx, q)
+	})
 }
 
 func checkPaging(q wire.OrganisationQuery, page wire.OrganisationPage) error {

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -177,13 +178,7 @@ func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
 
 // afterTest repeats a request while the gate tests its upstream, which can take minutes at a slow one.
 func afterTest(ctx context.Context, request func() error) error {
-	const patience = 5 * time.Minute
-	for began := time.Now(); ; {
-		err := request()
-		if !errors.Is(err, Testing) || time.Since(began) > patience || !timeutil.Sleep(ctx, time.Second) {
-			return err
-		}
-	}
+	return retry.Run(ctx, retry.Policy{For: 5 * time.Minute, First: time.Second, If: retry.On(Testing)}, request)
 }
 
 // Holder returns the holder's places and all her grants. Nothing in it is verified.

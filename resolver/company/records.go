@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
@@ -229,22 +229,18 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 		return err
 	}
 
-	err := a.retrying(ctx, location, read)
-	for waitedForRateLimit(ctx, err) {
-		err = a.retrying(ctx, location, read)
-	}
+	err := retry.Run(ctx, whileRateLimited, func() error { return a.retrying(ctx, location, read) })
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return content.Bytes(), nil
 }
 
-// waitedForRateLimit sleeps if err is a rate limit, which reading many small files can hit. It reports whether to retry.
-func waitedForRateLimit(ctx context.Context, err error) bool {
+// whileRateLimited waits out a rate limit, which reading many small files can hit.
+var whileRateLimited = retry.Policy{For: retry.Forever, First: 100 * time.Millisecond, If: func(err error) (bool, time.Duration) {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	if !ok || refusal.Reason != vault.RateLimited {
-		return false
+		return false, 0
 	}
-	wait := min(refusal.RetryAfter, time.Minute) // a proxy's Retry-After can be years
-	return timeutil.Sleep(ctx, max(wait, 100*time.Millisecond))
-}
+	return true, min(refusal.RetryAfter, time.Minute) // a proxy's Retry-After can be years
+}}

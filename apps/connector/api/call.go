@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/connector/customers"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -142,20 +142,15 @@ const patience = 10 * time.Second
 // patiently retries do after a rate limit, or a temporary error with a short Retry-After. It stops
 // once the response has started.
 func (c *call) patiently(ctx context.Context, do func() error) error {
-	for left := patience; ; {
-		err := do()
+	left := patience // only pauses count, since a step itself may take long
+	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
-		if !ok || c.begun || !vault.Temporary(err) {
-			return err
+		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {
+			return false, 0
 		}
-		if refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {
-			return err
-		}
-
 		wait := max(refusal.RetryAfter, 100*time.Millisecond)
 		left -= wait
-		if left < 0 || !timeutil.Sleep(ctx, wait) {
-			return err
-		}
+		return left >= 0, wait
 	}
+	return retry.Run(ctx, retry.Policy{For: retry.Forever, If: temporary}, do)
 }

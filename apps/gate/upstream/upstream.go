@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 )
 
 // DefaultTimeout is the default of Options.Timeout.
@@ -235,20 +235,23 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 // status makes a request, and returns only its status. It retries a request without a body for a few seconds while the
 // resource has a WebDAV lock, as when two uploads create the same folder.
 func (v *Vault) status(ctx context.Context, r request) (int, error) {
-	for pause := 5 * time.Millisecond; ; pause *= 2 {
+	locked := errors.New("locked")
+	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.On(locked)}
+	status, err := retry.Do(ctx, policy, func() (int, error) {
 		resp, err := v.send(ctx, r)
 		if err != nil {
 			return 0, err
 		}
 		discard(resp)
-		if resp.StatusCode != http.StatusLocked || r.body != nil || pause > 3*time.Second {
-			return resp.StatusCode, nil
+		if resp.StatusCode == http.StatusLocked && r.body == nil {
+			return resp.StatusCode, locked
 		}
-
-		if !timeutil.Sleep(ctx, pause) {
-			return 0, ctx.Err()
-		}
+		return resp.StatusCode, nil
+	})
+	if errors.Is(err, locked) {
+		return status, ctx.Err()
 	}
+	return status, err
 }
 
 // discard drains a short response body and closes it, so that the connection can be reused.

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/storage"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -43,13 +43,8 @@ func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, endin
 	}
 
 	// The first attempt ends the grant. But the grantee learns of that only by the receipt, which a busy signer may refuse.
-	deadline := time.Now().Add(signPatience)
-	for {
-		receipt, err := gs.endFor(context.WithoutCancel(ctx), who, ending)
-		if !errors.Is(err, errEndedUnsigned) || time.Now().After(deadline) || !timeutil.Sleep(ctx, signPause) {
-			return receipt, err
-		}
-	}
+	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.On(errEndedUnsigned)}
+	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
 }
 
 // commitAgain rewrites the row of an ended grant in a shared store. PostgreSQL shows a commit that has timed out although
@@ -66,12 +61,6 @@ func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry
 		return nil
 	})
 }
-
-// Revoke asks for the signature of its receipt for signPatience, with signPause between the attempts.
-const (
-	signPatience = 3 * time.Second
-	signPause    = 100 * time.Millisecond
-)
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
 func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {

@@ -3,7 +3,6 @@ package program
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -18,7 +17,6 @@ import (
 	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver"
 )
 
 // Network makes the clients and transports of one run, as --registry, --ca, --insecure and --proxy-all say. They share their
@@ -110,14 +108,4 @@ func (n *Network) Describe(ctx context.Context) (wire.Registry, error) {
 	}
 	defer c.Close()
 	return c.Registry(ctx)
-}
-
-// RetryUnreachable repeats a lookup while its country is unreachable, until limit has passed.
-func RetryUnreachable[T any](ctx context.Context, limit time.Duration, lookup func() (T, error)) (T, error) {
-	found, err := lookup()
-	for end := time.Now().Add(limit); errors.Is(err, resolver.Unreachable) && ctx.Err() == nil && time.Now().Before(end); {
-		time.Sleep(200 * time.Millisecond)
-		found, err = lookup()
-	}
-	return found, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"code.dny.dev/ssrf"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/internal/timeutil"
 )
@@ -32,6 +33,11 @@ func (n *Network) outages() *retrywindow.Windows {
 		n.windows = retrywindow.New(n.session.Retry)
 	}
 	return n.windows
+}
+
+// RetryIf returns the policy of --retry for the errors that again selects, or for all errors if again is nil.
+func (s *Session) RetryIf(again func(error) (bool, time.Duration)) retry.Policy {
+	return retry.Policy{For: s.Retry, First: retryPause, If: again}
 }
 
 type retrying struct {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
@@ -120,13 +121,10 @@ func (s *Session) beginZone() (*zoneRefresh, error) {
 	refresh := &zoneRefresh{follower: follower, began: time.Now(), done: make(chan struct{})}
 	s.Network().Go(func(ctx context.Context) {
 		defer close(refresh.done)
-		for end := time.Now().Add(s.Retry); ; {
-			refresh.err = follower.RefreshQuickly(ctx)
-			waitingHelps := follower.Zone() == nil && errors.Is(refresh.err, registry.Unavailable) // a stored copy serves at once
-			if !waitingHelps || !time.Now().Before(end) || !timeutil.Sleep(ctx, retryPause) {
-				return
-			}
+		waitingHelps := func(err error) (bool, time.Duration) {
+			return follower.Zone() == nil && errors.Is(err, registry.Unavailable), 0 // a stored copy serves at once
 		}
+		refresh.err = retry.Run(ctx, s.RetryIf(waitingHelps), func() error { return follower.RefreshQuickly(ctx) })
 	})
 	s.zone.latest = refresh
 	return refresh, nil

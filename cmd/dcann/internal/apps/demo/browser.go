@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/dcann/dcann/internal/retry"
 )
 
 // browser sends Alice's HTTP requests, and keeps her cookies.
@@ -60,11 +62,9 @@ func (b *browser) fetch(ctx context.Context, url string, want int) (string, erro
 
 // await is fetch for an answer that comes only after a refresh of a cache or of the zone.
 func (b *browser) await(ctx context.Context, url string, want int) (string, error) {
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
-		if text, err := b.fetch(ctx, url, want); err == nil || ctx.Err() != nil || time.Now().After(end) {
-			return text, err
-		}
-	}
+	return retry.Do(ctx, retry.Policy{For: patience, First: 100 * time.Millisecond}, func() (string, error) {
+		return b.fetch(ctx, url, want)
+	})
 }
 
 // visit opens a page of the shop with fetch, and prints its first line, which must end in want.

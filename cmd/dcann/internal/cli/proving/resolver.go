@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
@@ -135,10 +136,11 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 
 // Resolve returns a proved record, also one that is gone. It waits until the record's last changes are published, but for no
 // others. It tries again for so long if no node answers.
-func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
+func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
-	r, err := program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) {
+	policy := retry.Policy{For: limit, First: retryPause, If: retry.On(resolver.Unreachable)}
+	r, err := retry.Do(ctx, policy, func() (*resolver.Result, error) {
 		late.Store(false)
 		return p.Resolver.Find(ctx, string(id), q)
 	})

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -242,30 +242,26 @@ var (
 // send posts one batch. It retries for a minute when a node is busy or unreachable. That is safe: the
 // registry does not create a passport twice from the same operation.
 func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int) error {
-	deadline := time.Now().Add(time.Minute)
-	for {
+	refused := false
+	policy := retry.Policy{For: time.Minute, First: 250 * time.Millisecond,
+		If: func(error) (bool, time.Duration) { return !refused, 0 }}
+	return retry.Run(ctx, policy, func() error {
 		status, err := conn.do(ctx, request)
-		created := bytes.Count(conn.body, createdPrefix)
-		known := bytes.Count(conn.body, knownPrefix)
-		if err == nil && status == 200 && created+known == n {
-			f.new.Add(int64(created))
-			return nil
-		}
-
-		switch {
-		case err != nil:
-		case status == 200:
-			err = fmt.Errorf("%d of %d passports were refused; the first error: %s", n-created-known, n, firstRefusal(conn.body))
-		default:
-			err = errors.New(problemOf(status, conn.body))
-		}
-		refused := status/100 == 4 && status != 429
-		if ctx.Err() != nil || time.Now().After(deadline) || refused {
+		refused = status/100 == 4 && status != 429
+		if err != nil {
 			return err
 		}
+		if status != 200 {
+			return errors.New(problemOf(status, conn.body))
+		}
 
-		timeutil.Sleep(ctx, 250*time.Millisecond)
-	}
+		created := bytes.Count(conn.body, createdPrefix)
+		if missing := n - created - bytes.Count(conn.body, knownPrefix); missing != 0 {
+			return fmt.Errorf("%d of %d passports were refused; the first error: %s", missing, n, firstRefusal(conn.body))
+		}
+		f.new.Add(int64(created))
+		return nil
+	})
 }
 
 func firstRefusal(body []byte) []byte {

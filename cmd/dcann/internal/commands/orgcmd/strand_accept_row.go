@@ -10,8 +10,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/table"
-	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -55,16 +55,15 @@ func strandLimit(err error) error {
 
 // sendWithRetry is send, but retries while a node limits the requests.
 func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
-	for end := time.Now().Add(longestQuota); ; {
-		done, err := s.send(ctx, it, published)
-		limited, _ := errors.AsType[*registry.Error](err)
-		if limited == nil || limited.Kind != registry.Quota || strandLimit(err) != nil || time.Now().After(end) {
-			return done, err
+	began := time.Now()
+	policy := retry.Policy{For: retry.Forever, First: time.Second, If: func(err error) (bool, time.Duration) {
+		limited, ok := errors.AsType[*registry.Error](err)
+		if !ok || limited.Kind != registry.Quota || strandLimit(err) != nil {
+			return false, 0
 		}
-		if !timeutil.Sleep(ctx, min(max(limited.RetryAfter, time.Second), longestQuota)) {
-			return done, ctx.Err()
-		}
-	}
+		return time.Since(began) <= longestQuota, min(limited.RetryAfter, longestQuota) // the last pause may pass the limit
+	}}
+	return retry.Do(ctx, policy, func() (lists.Answer, error) { return s.send(ctx, it, published) })
 }
 
 // send signs and sends the statement for an item. With published, its strand may be that of the last seal.

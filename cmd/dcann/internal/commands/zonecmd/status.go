@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
@@ -123,7 +124,7 @@ func inspect(ctx context.Context, s *program.Session, zone *federation.Follower)
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			f, err := program.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
+			f, err := retry.Do(ctx, s.RetryIf(retry.On(resolver.Unreachable)), func() (finding, error) {
 				p, followed, err := r.Inspect(ctx, c.Code)
 				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
