@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -63,16 +65,12 @@ func (n *Node) adminServer() *http.Server {
 	n.adminWrites(mux)
 	n.adminCluster(mux)
 	n.adminChanges(mux)
-	mux.Handle("GET "+wire.PathBackup, n.adminHandler(n.backup))
-	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
-		n.respond(w, r, nil, n.lastBackup.Set(time.Now()))
-	})
-	mux.Handle("GET "+wire.PathHistories, n.adminHandler(n.verifyHistories))
-	mux.Handle("GET "+wire.PathLimits, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
-		n.respond(w, r, s.api.Limited(), nil)
-	}))
-	mux.Handle("GET /metrics", n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
-		promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+	mux.Handle("GET "+wire.PathBackup, n.adminStream(n.backup))
+	mux.Handle("POST "+wire.PathBackup+lastbackup.ReportPath, reportHandler(n.lastBackup))
+	mux.Handle("GET "+wire.PathHistories, n.adminCall(verifyHistories))
+	mux.Handle("GET "+wire.PathLimits, n.adminCall(func(s *session, _ *http.Request) (any, error) { return s.api.Limited(), nil }))
+	mux.Handle("GET /metrics", n.adminHandler(func(s *session) http.Handler {
+		return promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{})
 	}))
 
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
@@ -91,56 +89,54 @@ func (n *Node) adminServer() *http.Server {
 
 // adminWrites mounts the routes that change the registry's data or its transparency log.
 func (n *Node) adminWrites(mux *http.ServeMux) {
-	mux.Handle("POST "+wire.PathScrub, n.adminCall(func(s *session, r *http.Request) error { return s.cluster.Scrub(r.Context()) }))
+	mux.Handle("POST "+wire.PathScrub, n.adminCall(func(s *session, r *http.Request) (any, error) {
+		return nil, s.cluster.Scrub(r.Context())
+	}))
 
-	mux.Handle("POST "+wire.PathPolicy, n.adminCall(func(s *session, r *http.Request) error {
+	mux.Handle("POST "+wire.PathPolicy, n.adminCall(func(s *session, r *http.Request) (any, error) {
 		raw, err := io.ReadAll(io.LimitReader(r.Body, registry.MaxStatement+1))
 		if err != nil {
-			return invalid("policy: %v", err)
+			return nil, invalid("policy: %v", err)
 		}
 
 		p, err := registry.ParseSignedPolicy(jws.Normalize(raw))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		service.NoteCall(r, "policy_version", p.Policy.Version)
 
 		if err := n.checkNextPolicy(r.Context(), s, &p.Policy); err != nil {
-			return err
+			return nil, err
 		}
 
 		_, err = s.cluster.Submit(r.Context(), p)
-		return err
+		return nil, err
 	}))
 
-	mux.Handle("POST "+wire.PathOverrule, n.adminCall(func(s *session, r *http.Request) error {
-		var q wire.Overrule
-		if err := readAdmin(r, &q); err != nil {
-			return err
-		}
-		return s.cluster.Overrule(q.Witness)
+	mux.Handle("POST "+wire.PathOverrule, adminJSON(n, func(_ context.Context, s *session, q wire.Overrule) (any, error) {
+		return nil, s.cluster.Overrule(q.Witness)
 	}))
 
-	mux.Handle("POST "+wire.PathClusterVersion, n.adminCall(func(s *session, r *http.Request) error {
+	mux.Handle("POST "+wire.PathClusterVersion, n.adminCall(func(s *session, r *http.Request) (any, error) {
 		text, err := io.ReadAll(io.LimitReader(r.Body, maxClusterVersionBody))
 		if err != nil {
-			return invalid("cannot read the cluster version: %v", err)
+			return nil, invalid("cannot read the cluster version: %v", err)
 		}
 
 		clusterVersion, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
 		if err != nil {
-			return invalid("the cluster version is invalid: %v: expected a number", err)
+			return nil, invalid("the cluster version is invalid: %v: expected a number", err)
 		}
 
 		service.NoteCall(r, "state_level", clusterVersion)
 		_, err = s.cluster.SubmitClusterVersion(r.Context(), uint32(clusterVersion))
-		return err
+		return nil, err
 	}))
 }
 
 // adminCluster mounts the routes for membership, leadership, consistency checks and the clock.
 func (n *Node) adminCluster(mux *http.ServeMux) {
-	mux.Handle("GET "+wire.PathCluster, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("GET "+wire.PathCluster, n.adminCall(func(s *session, r *http.Request) (any, error) {
 		o, err := s.cluster.Overview(r.Context())
 		n.addLogStatus(&o, s)
 		o.Country = string(n.Country())
@@ -151,100 +147,77 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		}
 		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
 		o.Survival = n.faultTolerance(r.Context(), s, o) // needs the certificates from the profiles
-		n.respond(w, r, o, err)
+		return o, err
 	}))
 
-	mux.HandleFunc("POST "+wire.PathFound, func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle("POST "+wire.PathFound, adminrpc.Handle(func(r *http.Request) (any, error) {
 		err := n.found(r.Context())
 		if errors.Is(err, registry.Unavailable) {
 			service.NoteWaiting(r)
 		}
-		n.respond(w, r, nil, err)
-	})
-
-	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {
-		var q wire.Join
-		if err := readAdmin(r, &q); err != nil {
-			return err
-		}
-		return s.cluster.Join(r.Context(), peerrpc.Peer{Name: q.Name, Address: q.Address}, q.Replica)
+		return nil, err
 	}))
 
-	mux.Handle("POST "+wire.PathRemove, n.adminCall(func(s *session, r *http.Request) error {
-		var q wire.Remove
-		if err := readAdmin(r, &q); err != nil {
-			return err
-		}
-		return s.cluster.Remove(r.Context(), q.Name)
+	mux.Handle("POST "+wire.PathJoin, adminJSON(n, func(ctx context.Context, s *session, q wire.Join) (any, error) {
+		return nil, s.cluster.Join(ctx, peerrpc.Peer{Name: q.Name, Address: q.Address}, q.Replica)
+	}))
+	mux.Handle("POST "+wire.PathRemove, adminJSON(n, func(ctx context.Context, s *session, q wire.Remove) (any, error) {
+		return nil, s.cluster.Remove(ctx, q.Name)
+	}))
+	mux.Handle("POST "+wire.PathTransfer, adminJSON(n, func(ctx context.Context, s *session, q wire.Transfer) (any, error) {
+		return nil, s.cluster.TransferLeadership(ctx, q.To)
+	}))
+	mux.Handle("POST "+wire.PathCheck, adminJSON(n, func(ctx context.Context, s *session, q wire.Check) (any, error) {
+		return s.cluster.Check(ctx, q.Full)
 	}))
 
-	mux.Handle("POST "+wire.PathTransfer, n.adminCall(func(s *session, r *http.Request) error {
-		var q wire.Transfer
-		if err := readAdmin(r, &q); err != nil {
-			return err
-		}
-		return s.cluster.TransferLeadership(r.Context(), q.To)
+	mux.Handle("GET "+wire.PathClock, n.adminCall(func(s *session, _ *http.Request) (any, error) {
+		return s.clockReport(s.cluster.Clock())
 	}))
-
-	mux.Handle("POST "+wire.PathCheck, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
-		var q wire.Check
-		err := readAdmin(r, &q)
-		var report wire.CheckReport
-		if err == nil {
-			report, err = s.cluster.Check(r.Context(), q.Full)
-		}
-		n.respond(w, r, report, err)
-	}))
-
-	mux.Handle("GET "+wire.PathClock, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
-		report, err := s.clockReport(s.cluster.Clock())
-		n.respond(w, r, report, err)
-	}))
-
-	mux.Handle("POST "+wire.PathClock, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("POST "+wire.PathClock, n.adminCall(func(s *session, _ *http.Request) (any, error) {
 		beforeConfirming, err := s.cluster.ConfirmClock()
-		var report wire.ClockReport
-		if err == nil {
-			report, err = s.clockReport(beforeConfirming)
+		if err != nil {
+			return nil, err
 		}
-		n.respond(w, r, report, err)
+		return s.clockReport(beforeConfirming)
 	}))
 }
 
 // maxAdminBody is the maximum size of the JSON body of an operator's call, in bytes.
 const maxAdminBody = 64 << 10
 
-// readAdmin decodes the JSON body of a call into target. It also writes the decoded arguments to the node's log of admin
-// calls, so target must hold no secret.
-func readAdmin(r *http.Request, target any) error {
-	body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
-	if err != nil {
-		return invalid("the request: %v", err)
-	}
+// adminJSON is adminCall for a call with a JSON body. It also writes the decoded arguments to the node's log of admin calls,
+// so Q must hold no secret.
+func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error)) http.Handler {
+	return n.adminCall(func(s *session, r *http.Request) (any, error) {
+		body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
+		if err != nil {
+			return nil, invalid("the request: %v", err)
+		}
 
-	if err := jws.DecodeJSON(body, target); err != nil {
-		return err
-	}
+		var q Q
+		if err := jws.DecodeJSON(body, &q); err != nil {
+			return nil, err
+		}
 
-	arguments, _ := wire.Encode(target) // it was decoded from JSON
-	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
-	return nil
+		arguments, _ := wire.Encode(q) // it was decoded from JSON
+		service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+		return do(r.Context(), s, q)
+	})
 }
 
-// backup streams an archive of the state. After an error it aborts the connection, so that the client does not
-// mistake a truncated archive for a complete one.
-func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
+// backup streams an archive of the state.
+func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error {
 	began := time.Now()
-	stale, err := staleParam(r)
+	given := cmp.Or(r.URL.Query().Get("stale"), "false")
+	stale, err := strconv.ParseBool(given)
 	if err != nil {
-		n.respond(w, r, nil, err)
-		return
+		return invalid("the parameter 'stale' is %.20q: expected true or false", given)
 	}
 
 	snapshot, err := s.cluster.Backup(r.Context(), stale)
 	if err != nil {
-		n.respond(w, r, nil, err)
-		return
+		return err
 	}
 
 	timeline, err := s.cluster.BackupHistory()
@@ -255,11 +228,11 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(snapshot.Size(), 10))
-	sent, err := snapshot.WriteTo(backupWriter(w, r))
+	sent, err := snapshot.WriteTo(w)
 	err = errors.Join(err, snapshot.Close())
 	if err != nil {
 		n.log.Error("backup failed", "sent_bytes", sent, "error", err)
-		panic(http.ErrAbortHandler)
+		return err
 	}
 
 	h := snapshot.Header()
@@ -267,45 +240,14 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	if h.AsOf != nil {
 		n.log.Warn("backup done, but it may lack writes that other nodes acknowledged",
 			"index", h.Index, "bytes", sent, "as_of", *h.AsOf)
-		return
+		return nil
 	}
 	n.log.Info("backup done", "index", h.Index, "bytes", sent, "took", time.Since(began))
-}
-
-// staleParam parses the query parameter "stale" of GET /backup.
-func staleParam(r *http.Request) (bool, error) {
-	given := r.URL.Query().Get("stale")
-	if given == "" {
-		return false, nil
-	}
-
-	stale, err := strconv.ParseBool(given)
-	if err != nil {
-		return false, invalid("the parameter 'stale' is %.20q: expected true or false", given)
-	}
-	return stale, nil
+	return nil
 }
 
 // backupStallLimit is how long the reader of a backup may take nothing. The backup's snapshot keeps erased data and disk space.
 const backupStallLimit = 10 * time.Minute
-
-// backupWriter returns a writer of the response that fails once the request has ended, or its client has stalled.
-func backupWriter(w http.ResponseWriter, r *http.Request) io.Writer {
-	return contextWriter{r.Context(), service.LimitStall(w, backupStallLimit)}
-}
-
-// contextWriter is a writer that fails once its context is done.
-type contextWriter struct {
-	ctx context.Context
-	w   io.Writer
-}
-
-func (w contextWriter) Write(p []byte) (int, error) {
-	if err := w.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return w.w.Write(p)
-}
 
 // maxClusterVersionBody is the maximum size of the body of POST /level, in bytes.
 const maxClusterVersionBody = 16
@@ -314,9 +256,9 @@ const maxClusterVersionBody = 16
 // session cannot start until all requests have finished, so a stalled client would otherwise block the node.
 const sessionEndGrace = 2 * time.Second
 
-// adminHandler returns a handler that calls handle with the current session. When the session ends, the request's
+// adminHandler serves each request with handlerFor(the current session). When the session ends, the request's
 // context is cancelled, and its connection gets a deadline.
-func (n *Node) adminHandler(handle func(*session, http.ResponseWriter, *http.Request)) http.Handler {
+func (n *Node) adminHandler(handlerFor func(*session) http.Handler) http.Handler {
 	withSession := func(s *session) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			ctx, cancel := context.WithCancel(r.Context())
@@ -331,38 +273,23 @@ func (n *Node) adminHandler(handle func(*session, http.ResponseWriter, *http.Req
 			})
 			defer stop()
 
-			handle(s, w, r.WithContext(ctx))
+			handlerFor(s).ServeHTTP(w, r.WithContext(ctx))
 		})
 	}
-	withoutSession := func(w http.ResponseWriter, r *http.Request) { n.respond(w, r, nil, n.whyNoSession()) }
-	return n.inSession(withSession, withoutSession)
+	withoutSession := adminrpc.Handle(func(*http.Request) (any, error) { return nil, n.whyNoSession() })
+	return n.inSession(withSession, withoutSession.ServeHTTP)
 }
 
-// adminCall returns a handler that calls do, and answers with status 204 or with the error.
-func (n *Node) adminCall(do func(*session, *http.Request) error) http.Handler {
-	return n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) { n.respond(w, r, nil, do(s, r)) })
+// adminCall is adminrpc.Handle with the current session.
+func (n *Node) adminCall(do func(*session, *http.Request) (any, error)) http.Handler {
+	return n.adminHandler(func(s *session) http.Handler {
+		return adminrpc.Handle(func(r *http.Request) (any, error) { return do(s, r) })
+	})
 }
 
-// respond writes err as a problem document if it is not nil. Otherwise it writes body as JSON, or status 204 if
-// body is nil.
-func (n *Node) respond(w http.ResponseWriter, r *http.Request, body any, err error) {
-	if err != nil {
-		service.NoteFailure(r, err)
-		n.writeProblem(w, r, err) // with all details: only the operator sees them
-		return
-	}
-
-	if body == nil {
-		w.WriteHeader(http.StatusNoContent)
-		return
-	}
-
-	text, err := wire.Encode(body)
-	if err != nil {
-		n.respond(w, r, nil, err)
-		return
-	}
-
-	w.Header().Set("Content-Type", wire.TypeJSON)
-	_, _ = w.Write(text)
+// adminStream is adminrpc.Stream with the current session.
+func (n *Node) adminStream(do func(*session, http.ResponseWriter, *http.Request) error) http.Handler {
+	return n.adminHandler(func(s *session) http.Handler {
+		return adminrpc.Stream(backupStallLimit, func(w http.ResponseWriter, r *http.Request) error { return do(s, w, r) })
+	})
 }

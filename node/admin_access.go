@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // AdminTokenFile is the name of a file under Config.Data, with mode 0600. It holds the bearer token that a TCP
@@ -30,6 +32,8 @@ func newAdminToken(data string) (string, error) {
 // rebinding), so the Host header must name a loopback address.
 func (n *Node) adminAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("Accept", r.Header.Get("Accept")+","+wire.TypeProblem) // a node refuses every client with a problem document
+
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		overTCP := n.adminToken != "" // a unix socket has no token
 
@@ -37,12 +41,12 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		switch {
 		case api.FromPage(r), overTCP && !api.NamesLoopback(r.Host):
 			service.NoteStranger(r)
-			n.writeProblem(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
+			adminrpc.Refuse(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
 		case overTCP && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
 			service.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			n.writeProblem(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
+			adminrpc.Refuse(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
 				"send the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; with dcann, "+
 				"pass the node's settings file as --config", AdminTokenFile))
 		default:

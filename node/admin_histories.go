@@ -17,7 +17,7 @@ const (
 )
 
 // verifyHistories serves GET /histories. The position is an identifier, so it travels in the query, which is not logged.
-func (n *Node) verifyHistories(s *session, w http.ResponseWriter, r *http.Request) {
+func verifyHistories(s *session, r *http.Request) (any, error) {
 	began := time.Now()
 	resumed := began
 	pace := func() bool {
@@ -28,6 +28,5 @@ func (n *Node) verifyHistories(s *session, w http.ResponseWriter, r *http.Reques
 		return time.Since(began) < historyCallTime
 	}
 
-	result, err := s.store.Log().VerifyHistories(r.Context(), registry.ID(r.URL.Query().Get("after")), pace)
-	n.respond(w, r, result, err)
+	return s.store.Log().VerifyHistories(r.Context(), registry.ID(r.URL.Query().Get("after")), pace)
 }

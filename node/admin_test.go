@@ -206,7 +206,7 @@ func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 		for name, handle := range map[string]func(w http.ResponseWriter, r *http.Request) error{
 			"not read": func(w http.ResponseWriter, r *http.Request) error {
 				begun <- struct{}{}
-				_, err := io.Copy(backupWriter(w, r), zeroReader{})
+				_, err := io.Copy(w, zeroReader{})
 				return err
 			},
 			"not sent": func(_ http.ResponseWriter, r *http.Request) error {
@@ -215,8 +215,9 @@ func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 				return err
 			},
 		} {
-			server := memnet.Serve(t, n.adminHandler(func(_ *session, w http.ResponseWriter, r *http.Request) {
+			server := memnet.Serve(t, n.adminStream(func(_ *session, w http.ResponseWriter, r *http.Request) error {
 				finished <- fmt.Errorf("%s: %w", name, handle(w, r))
+				return nil
 			}))
 			conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())
 			if err != nil {
@@ -249,9 +250,12 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ended := make(chan error, 1)
-		server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			_, err := io.Copy(backupWriter(w, r), zeroReader{})
+		n, s := new(Node), &session{ended: t.Context()}
+		n.current.Store(s)
+		server := memnet.Serve(t, n.adminStream(func(_ *session, w http.ResponseWriter, _ *http.Request) error {
+			_, err := io.Copy(w, zeroReader{})
 			ended <- err
+			return err
 		}))
 
 		conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())

@@ -30,7 +30,11 @@ var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 // LogCalls makes s log each call when it has ended: who made it, what it asked for, and the outcome. Probes and
 // scrapes are left out, unless a stranger makes them. Queries, headers and bodies can hold secrets, so a line has
 // only what the handler adds with NoteCall. Call LogCalls before s serves.
+//
+// It also lifts the time limits of a request and its response, because an operator's call may take any time.
 func LogCalls(s *http.Server, log *slog.Logger) {
+	s.ReadTimeout = 0
+	s.WriteTimeout = 0
 	s.Handler = requestlog.Handler(&callLog{next: s.Handler, log: log}, log)
 	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, callerKey{}, callerOf(c))
@@ -44,9 +48,10 @@ func NoteCall(r *http.Request, args ...any) {
 	}
 }
 
-// NoteFailure says why a call has failed. It also counts if the answer has begun with status 200.
+// NoteFailure says why a call has failed. It also counts if the answer has begun with status 200. The first
+// note stays, so a handler can log less than it tells the operator.
 func NoteFailure(r *http.Request, why error) {
-	if c, ok := r.Context().Value(callKey{}).(*call); ok {
+	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
 		c.failure = why
 	}
 }

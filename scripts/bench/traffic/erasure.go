@@ -3,10 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"time"
+
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 const (
@@ -75,17 +76,9 @@ func (r *run) removeStrands() error {
 
 // scrubNow returns when no erasure waits.
 func (r *run) scrubNow() error {
-	socket := r.node.Path("data/admin.sock")
-	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }
-	admin := http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
-	response, err := admin.Post("http://node/scrub", "", nil)
-	if err != nil {
+	admin := adminrpc.Client{Server: "node", Address: "unix:" + r.node.Path("data/admin.sock")}
+	if err := admin.Call(context.Background(), http.MethodPost, wire.PathScrub, nil, nil); err != nil {
 		return err
-	}
-	defer response.Body.Close()
-	if response.StatusCode/100 != 2 {
-		problem, _ := io.ReadAll(response.Body)
-		return fmt.Errorf("POST /scrub: %s: %s", response.Status, problem)
 	}
 
 	age, err := r.node.Metric("dcann_erasure_oldest_pending_seconds")

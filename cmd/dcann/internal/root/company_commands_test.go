@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/apps/coalition"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -146,7 +146,7 @@ func runAgainstCoalition(t *testing.T, command string, answer any) commandResult
 	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")
 	s := &httptest.Server{Listener: rogue.Must(service.ListenAdmin(admin)),
-		Config: &http.Server{Handler: server.Answer(func(*http.Request) (any, error) { return answer, nil })}}
+		Config: &http.Server{Handler: adminrpc.Handle(func(*http.Request) (any, error) { return answer, nil })}}
 	s.Start()
 	defer s.Close()
 

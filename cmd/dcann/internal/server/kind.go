@@ -109,7 +109,7 @@ type Env struct {
 // Parts are an open Role. A server that listens needs Public. All else may be nil.
 type Parts struct {
 	Public http.Handler // it bounds what it reads of a request
-	Admin  http.Handler // for the operator's socket: see Operator.Call
+	Admin  http.Handler // for the operator's socket: see package adminrpc
 
 	// Run works until its context is done. If it returns earlier, the server stops.
 	Run func(context.Context) error

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -143,7 +144,7 @@ func (p *proved) public(w http.ResponseWriter, r *http.Request) {
 func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
 	switch parts := p.parts.Load(); {
 	case parts == nil:
-		Text(w, http.StatusServiceUnavailable, "not ready: "+(*p.waiting.Load()).Error())
+		adminrpc.Refuse(w, r, registry.Errorf(registry.Unavailable, "not ready: %v", *p.waiting.Load()))
 	case parts.Admin == nil:
 		http.NotFound(w, r)
 	default:

@@ -3,6 +3,7 @@ package measure
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -54,22 +56,15 @@ func (c *client) SubmitAll(count int, operation func(i int) []byte) error {
 
 // submitBatch sends a batch until the node has taken all its lines. It gives a busy node a minute.
 func (c *client) submitBatch(body []byte) error {
-	deadline := time.Now().Add(time.Minute)
-	for {
+	refused := errors.New("an operation was refused")
+	policy := retry.Policy{For: time.Minute, First: 250 * time.Millisecond, If: retry.On(refused)}
+	return retry.Run(context.Background(), policy, func() error {
 		answer, err := c.post(wire.PathBatch, wire.TypeNDJSON, body)
-		if err != nil {
-			return err
+		if refusal := firstRefusal(answer); err == nil && refusal != nil {
+			return fmt.Errorf("%w: %s", refused, refusal)
 		}
-
-		refusal := firstRefusal(answer)
-		if refusal == nil {
-			return nil
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("an operation was refused: %s", refusal)
-		}
-		time.Sleep(250 * time.Millisecond)
-	}
+		return err
+	})
 }
 
 func firstRefusal(answer []byte) []byte {

@@ -1,15 +1,13 @@
 package fleet
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"path/filepath"
 	"time"
 
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -17,52 +15,14 @@ import (
 // ask makes one call to the operator's address of a node. question is the body, and the reply goes into
 // answer. Either may be nil.
 func (n *Node) ask(ctx context.Context, method, path string, question, answer any) error {
-	if err := ask(ctx, filepath.Join(n.DataDir(), adminSocket), method, path, question, answer); err != nil {
+	if err := admin(n.DataDir()).Call(ctx, method, path, question, answer); err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
 	return nil
 }
 
-func ask(ctx context.Context, socket, method, path string, question, answer any) error {
-	client := http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true,
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", socket)
-		},
-	}}
-
-	var body []byte
-	if question != nil {
-		var err error
-		if body, err = wire.Encode(question); err != nil {
-			return err
-		}
-	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://node"+path, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-
-	res, err := client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
-	switch {
-	case err != nil:
-		return fmt.Errorf("%s: %w", path, err)
-	case res.StatusCode/100 != 2:
-		return fmt.Errorf("%s: %w", path, wire.ReadProblem(res.StatusCode, res.Header, text, time.Now()))
-	case answer == nil:
-		return nil
-	}
-
-	if raw, ok := answer.(*[]byte); ok {
-		*raw = text
-		return nil
-	}
-	return wire.Decode(text, answer)
+func admin(data string) adminrpc.Client {
+	return adminrpc.Client{Server: "node", Address: "unix:" + filepath.Join(data, adminSocket)}
 }
 
 // Overview returns what the node, or the leader that it asks, knows of the cluster.
@@ -74,7 +34,7 @@ func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
 // node's data directory.
 func Overview(ctx context.Context, data string) (wire.Overview, error) {
 	var o wire.Overview
-	return o, ask(ctx, filepath.Join(data, adminSocket), http.MethodGet, wire.PathCluster, nil, &o)
+	return o, admin(data).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
 }
 
 // Join makes other a member. n must be a member already.

@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/service"
@@ -76,7 +77,7 @@ the customer has two linked passports until then.`,
 		}
 
 		var links []attestor.Link
-		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), &links); err != nil {
+		if err := o.Call(ctx, http.MethodPost, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), nil, &links); err != nil {
 			return err
 		}
 		return a.Show(links, func(w io.Writer) {
@@ -262,10 +263,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	handler.Refresh(ctx) // so a good start logs no warning
 
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathRelease, server.Answer(func(call *http.Request) ([]attestor.Link, error) {
+	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.Link, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
 		if err == nil && links == nil {
-			err = fmt.Errorf("%.80q is not an account or passport that has an identity link at this attestor",
+			err = registry.Errorf(registry.NotFound, "%.80q is not an account or passport that has an identity link at this attestor",
 				call.FormValue("who"))
 		}
 		service.NoteCall(call, "released", len(links))

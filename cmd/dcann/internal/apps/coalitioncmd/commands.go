@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -58,7 +59,7 @@ they have no added noise, so they reveal when a single person joins.`,
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
 		var s coalition.Status
-		if err := o.Call(ctx, pathStatus, &s); err != nil {
+		if err := o.Call(ctx, http.MethodPost, pathStatus, nil, &s); err != nil {
 			return err
 		}
 		return a.Show(s, func(w io.Writer) { program.PrintTable(w, statusRows(s)) })
@@ -106,7 +107,7 @@ func warnIfFew(a *program.Session, n int) bool {
 // askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
 func askIfFew(ctx context.Context, a *program.Session, o *server.Operator) (asked bool, _ error) {
 	var s coalition.Status
-	if err := o.Call(ctx, pathPoll, &s); err != nil || !warnIfFew(a, membersIn(s)) {
+	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {
 		return false, err
 	}
 	yes, err := a.Ask(ctx, "Publish it all the same?")
@@ -138,7 +139,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 			}
 		}
 		var count coalition.Count
-		if err := o.Call(ctx, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), &count); err != nil {
+		if err := o.Call(ctx, http.MethodPost, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), nil, &count); err != nil {
 			return err
 		}
 		if !asked {

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
@@ -157,12 +158,12 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 
 	env.Metrics.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { collect(c.Status(), to) }))
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathStatus, server.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
-	admin.Handle("POST "+pathPoll, server.Answer(func(r *http.Request) (coalition.Status, error) {
+	admin.Handle("POST "+pathStatus, adminrpc.Handle(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
+	admin.Handle("POST "+pathPoll, adminrpc.Handle(func(r *http.Request) (coalition.Status, error) {
 		err := c.PollNow(r.Context())
 		return c.Status(), err
 	}))
-	admin.Handle("POST "+pathPublish, server.Answer(func(r *http.Request) (*coalition.Count, error) {
+	admin.Handle("POST "+pathPublish, adminrpc.Handle(func(r *http.Request) (*coalition.Count, error) {
 		service.NoteCall(r, "partial", r.FormValue("partial"))
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))

@@ -1,6 +1,7 @@
 package connectorcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,9 +18,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry"
 )
 
 const (
@@ -28,21 +30,13 @@ const (
 	pathBackupDone = pathBackup + lastbackup.ReportPath
 )
 
-// backupStallLimit is how long the reader of a backup may take nothing. The backup holds a snapshot of the store meanwhile.
-const backupStallLimit = 2 * time.Minute
-
 // serveBackup answers at the operator's socket.
-func serveBackup(c connector.Config, check *rollbackCheck) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
+func serveBackup(c connector.Config, check *rollbackCheck) http.Handler {
+	return adminrpc.Stream(adminrpc.StallLimit, func(w http.ResponseWriter, r *http.Request) error {
 		if err := check.err(); err != nil {
-			service.NoteFailure(r, err)
-			server.Text(w, http.StatusConflict, "no backup was made: "+err.Error())
-			return
+			return registry.Errorf(registry.Conflict, "no backup was made: %v", err)
 		}
 		check.noteBackup(r.Context(), time.Now())
-
-		deadlines := http.NewResponseController(w)
-		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // it may take long
 
 		timeline, err := connector.Timeline(r.Context(), c.Rows)
 		if err != nil {
@@ -50,15 +44,14 @@ func serveBackup(c connector.Config, check *rollbackCheck) http.HandlerFunc {
 		}
 		timeline.Announce(w.Header())
 		w.Header().Set(backups.HeaderSeries, backups.SeriesOf("connector", c.Signer.ID))
-
-		// A failure leaves the last frame out, which the command notices.
-		service.NoteFailure(r, connector.WriteBackup(r.Context(), service.LimitStall(w, backupStallLimit), c.Rows, c.Signer.ID))
-	}
+		w.Header().Set("Trailer", adminrpc.TrailerError)
+		return connector.WriteBackup(r.Context(), w, c.Rows, c.Signer.ID)
+	})
 }
 
 // serveBackupDone takes the report that a backup is verified and stored.
-func serveBackupDone(last *lastbackup.Record, check *rollbackCheck) http.HandlerFunc {
-	return server.Answer(func(r *http.Request) (struct{}, error) {
+func serveBackupDone(last *lastbackup.Record, check *rollbackCheck) http.Handler {
+	return adminrpc.Handle(func(r *http.Request) (struct{}, error) {
 		now := time.Now()
 		check.noteBackup(r.Context(), now) // the backup's name may have a later second than its request
 		return struct{}{}, last.Set(now)
@@ -87,14 +80,15 @@ customer data, your signing key, the login keys or your settings.`,
 		source := backups.Source{
 			Open: func() (backups.Stream, error) { return openBackup(ctx, o) },
 			Compare: func(path string) (result lastbackup.Comparison, _ error) {
-				err := o.Call(ctx, pathBackup+path, &result)
+				err := o.Call(ctx, http.MethodPost, pathBackup+path, nil, &result)
 				return result, err
 			},
 			Record: func(name string, _ int64) error {
-				_ = o.Call(ctx, pathBackupName+"?file="+url.QueryEscape(name), new(struct{})) // an earlier release has no such route
+				// An earlier release has no such route.
+				_ = o.Call(ctx, http.MethodPost, pathBackupName+"?file="+url.QueryEscape(name), nil, nil)
 				return nil
 			},
-			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
+			Report: func() error { return o.Call(ctx, http.MethodPost, pathBackupDone, nil, nil) },
 		}
 		return output.Run(ctx, func() error { return output.SaveAndPrint(ctx, a, source) }, nil)
 	})
@@ -106,21 +100,21 @@ customer data, your signing key, the login keys or your settings.`,
 var errIncomplete = errors.New("the connector sent an incomplete backup: see its log")
 
 func openBackup(ctx context.Context, o *server.Operator) (backups.Stream, error) {
-	answer, err := o.Stream(ctx, pathBackup)
+	answer, err := o.Stream(ctx, http.MethodPost, pathBackup, nil)
 	if err != nil {
 		return backups.Stream{}, err
 	}
 
-	header, whole, err := backups.PeekHeader(answer.Body, connector.ReadBackupHeader)
+	header, whole, err := backups.PeekHeader(answer, connector.ReadBackupHeader)
 	if err != nil {
-		_ = answer.Body.Close()
-		return backups.Stream{}, errIncomplete
+		_ = answer.Close()
+		return backups.Stream{}, cmp.Or(answer.Failure, errIncomplete)
 	}
 
 	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(answer.Header),
 		Country: header.Company.Country()}
 	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, whole, expected.Timeline) }
-	return backups.Stream{Closer: answer.Body, Expected: expected, Copy: copyTo}, nil
+	return backups.Stream{Closer: answer, Expected: expected, Copy: copyTo}, nil
 }
 
 // copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.

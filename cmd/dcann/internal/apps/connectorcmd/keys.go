@@ -11,13 +11,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/adminrpc"
 )
 
 const pathRotateKeys = "/v1/rotate-keys"
 
 // serveRotateKeys answers at the operator's socket.
-func serveRotateKeys(p *login.Provider) http.HandlerFunc {
-	return server.Answer(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
+func serveRotateKeys(p *login.Provider) http.Handler {
+	return adminrpc.Handle(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
 }
 
 func newRotateKeysCommand(a *program.Session) *cobra.Command {
@@ -33,10 +34,9 @@ Restart your applications afterwards, because they may have cached the old publi
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Quick},
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
-		var done struct{}
-		if err := o.Call(ctx, pathRotateKeys, &done); err != nil {
+		if err := o.Call(ctx, http.MethodPost, pathRotateKeys, nil, nil); err != nil {
 			return err
 		}
-		return a.Did(done, "replaced the login keys: restart your applications")
+		return a.Did(struct{}{}, "replaced the login keys: restart your applications")
 	})
 }

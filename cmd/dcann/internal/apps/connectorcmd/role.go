@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/service"
@@ -70,8 +71,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	check := r.newRollbackCheck(ctx, env, config.Rows, lastBackup)
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config, check))
-	admin.Handle("POST "+pathBackup+lastbackup.ComparePath, server.Answer(check.serveCompare))
-	admin.Handle("POST "+pathBackupName, server.Answer(check.serveName))
+	admin.Handle("POST "+pathBackup+lastbackup.ComparePath, adminrpc.Handle(check.serveCompare))
+	admin.Handle("POST "+pathBackupName, adminrpc.Handle(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	return &server.Parts{Public: check.guard(c.Public), Admin: admin,

@@ -2,9 +2,7 @@ package gatecmd
 
 import (
 	"context"
-	"encoding/json/v2"
 	"errors"
-	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -14,6 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/registry"
@@ -97,13 +96,11 @@ func (b *backupServer) compare(ctx context.Context, names []string) error {
 	return nil
 }
 
-func (b *backupServer) serveCompare(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context, _ call, out io.Writer) error {
-		if err := b.compare(ctx, r.URL.Query()["file"]); err != nil {
-			b.log.Warn("the journal was not compared with its copies", "error", err)
-		}
-		return json.MarshalWrite(out, b.runs.Comparison())
-	})
+func (b *backupServer) serveCompare(r *http.Request, _ call, w http.ResponseWriter) error {
+	if err := b.compare(r.Context(), r.URL.Query()["file"]); err != nil {
+		b.log.Warn("the journal was not compared with its copies", "error", err)
+	}
+	return adminrpc.Reply(w, b.runs.Comparison())
 }
 
 // forecastHold is compare for a gate whose store is not open.
@@ -125,21 +122,19 @@ func (r *role) forecastHold(s *server.Settings) []string {
 }
 
 // serveBackup sends a backup, and says which store it is of.
-func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context, c call, out io.Writer) error {
-		if held := b.gate.Held(); held != nil && !c.Stale {
-			return grant.Errorf(vault.Conflict, "no backup was made: %v", held)
-		}
+func (b *backupServer) serveBackup(ctx context.Context, c call, w http.ResponseWriter) error {
+	if held := b.gate.Held(); held != nil && !c.Stale {
+		return grant.Errorf(vault.Conflict, "no backup was made: %v", held)
+	}
 
-		id, err := b.gate.History(ctx)
-		if err != nil {
-			return err
-		}
+	id, err := b.gate.History(ctx)
+	if err != nil {
+		return err
+	}
 
-		lastbackup.NewTimeline(id).Announce(w.Header())
-		w.Header().Set(backups.HeaderSeries, backups.GateSeries(b.provider, b.hasFiles && !c.WithoutFiles))
-		return b.gate.Backup(ctx, out, !c.WithoutFiles)
-	})
+	lastbackup.NewTimeline(id).Announce(w.Header())
+	w.Header().Set(backups.HeaderSeries, backups.GateSeries(b.provider, b.hasFiles && !c.WithoutFiles))
+	return b.gate.Backup(ctx, w, !c.WithoutFiles)
 }
 
 // journalStatus is the answer at pathJournal.

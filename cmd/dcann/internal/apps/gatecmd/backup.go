@@ -64,14 +64,14 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 		if o.stale && o.output.To == "" {
 			return program.Usagef("--stale needs --to FILE, so that this backup displaces no better one")
 		}
-		socket, err := s.Socket()
+		running, err := s.Operator()
 		if err != nil {
 			return err
 		}
 		if err := o.output.Configure(a, s.Backups); err != nil {
 			return err
 		}
-		o.gate = &operator{a, socket}
+		o.gate = newOperator(a, running)
 		o.journal = s.Role.(*role).revocationsPath(s)
 		o.provider = providerIn(s)
 		o.output.SeriesPrefix = backups.SeriesOf("gate", o.provider)
@@ -105,7 +105,7 @@ func (o *backupOptions) runBackup(ctx context.Context) error {
 	err := o.output.SaveAndPrint(ctx, o.gate.Session, backups.Source{
 		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, request, &result) },
 		Compare:     o.gate.comparer(ctx),
-		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, new(call)) },
+		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, nil) },
 		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
 	})
 	if err != nil {
@@ -135,10 +135,9 @@ func (o *operator) openBackup(ctx context.Context, request call, result *backups
 	}
 	provider, whole, err := backups.PeekHeader(body, gate.BackupProvider)
 	if err != nil {
-		return backups.Stream{}, cmp.Or(body.failure, err, body.Close())
+		return backups.Stream{}, cmp.Or(body.Failure, err, body.Close())
 	}
-	header := body.answer.Header
-	expected := backups.Result{Series: header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(header),
+	expected := backups.Result{Series: body.Header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(body.Header),
 		Country: provider.Country()}
 
 	copyTo := func(w io.Writer) (backups.Result, error) {
@@ -146,9 +145,9 @@ func (o *operator) openBackup(ctx context.Context, request call, result *backups
 		defer progress.End()
 
 		got, err := verify(ctx, io.TeeReader(progress.Reader(whole, 0), w))
-		*result = backupResult(got, body.size)
+		*result = backupResult(got, body.Size)
 		result.Timeline = expected.Timeline
-		return *result, cmp.Or(body.failure, err)
+		return *result, cmp.Or(body.Failure, err)
 	}
 	return backups.Stream{Closer: body, Expected: expected, Copy: copyTo}, nil
 }

@@ -144,8 +144,8 @@ func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Cust
 		if err == nil {
 			return all, nil
 		}
-		if body.failure == nil || len(all) == before {
-			return nil, cmp.Or(body.failure, err)
+		if body.Failure == nil || len(all) == before {
+			return nil, cmp.Or(body.Failure, err)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -31,7 +32,7 @@ func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var in call
 		_ = json.UnmarshalRead(r.Body, &in)
-		w.Header().Set("Trailer", trailerError)
+		w.Header().Set("Trailer", adminrpc.TrailerError)
 		_, _ = io.WriteString(w, answers[in.After])
 		if text := answers[in.After]; text[len(text)-1] != ']' {
 			w.(http.Flusher).Flush()
@@ -40,7 +41,7 @@ func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	})}
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
-	return &operator{Session: new(program.Session), socket: socket}
+	return &operator{Session: new(program.Session), client: adminrpc.Client{Address: "unix:" + socket, Gate: true}}
 }
 
 func TestCustomerListGoesOnAfterABreak(t *testing.T) {

@@ -117,7 +117,7 @@ dcann gate invitation list.`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, func(ctx context.Context, o *operator, args []string) error {
 		in := call{ID: args[0]}
-		if err := o.longCall(ctx, pathCancel, in, new(call)); err != nil { // the gate may have to search for the id
+		if err := o.longCall(ctx, pathCancel, in, nil); err != nil { // the gate may have to search for the id
 			return err
 		}
 		return o.Did(in, "cancelled the invitation %s", args[0])

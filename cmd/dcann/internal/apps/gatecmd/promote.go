@@ -35,7 +35,7 @@ on one of the gates that share --store. It is safe to rerun.`,
 			return err
 		}
 
-		if err := o.longCall(ctx, pathPromote, call{}, new(call)); err != nil {
+		if err := o.longCall(ctx, pathPromote, call{}, nil); err != nil {
 			return err
 		}
 		return o.Did(call{}, "this gate is the original, and its jobs may delete files")

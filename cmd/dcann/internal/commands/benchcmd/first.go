@@ -2,6 +2,7 @@ package benchcmd
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"time"
 
@@ -9,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -70,20 +71,15 @@ func awaitFirst(ctx context.Context, target host, path string) error {
 	defer conn.close()
 	request := target.get(path)
 
-	last := "never reached"
-	for {
+	err := retry.Run(ctx, retry.Policy{For: retry.Forever, First: 2 * time.Millisecond}, func() error {
 		status, err := conn.do(ctx, request)
-		switch {
-		case err == nil && status == 200:
-			return nil
-		case err != nil:
-			last = err.Error()
-		default:
-			last = problemOf(status, conn.body)
+		if err == nil && status != 200 {
+			return errors.New(problemOf(status, conn.body))
 		}
-
-		if !timeutil.Sleep(ctx, 2*time.Millisecond) {
-			return &registry.Error{Kind: registry.Unavailable, Detail: "no answer in time; the last: " + last}
-		}
+		return err
+	})
+	if err != nil {
+		return registry.Errorf(registry.Unavailable, "no answer in time; the last: %v", err)
 	}
+	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"maps"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -50,11 +49,11 @@ every node has loaded its new files, and you can take the next step.`,
 			return showStoredCertificates(a, dir)
 		}
 
-		address, err := node.address(a, c)
+		op, err := node.client(a, c)
 		if err != nil {
 			return err
 		}
-		return showLoadedCertificates(c.Context(), dial(a, address, a.Timeout))
+		return showLoadedCertificates(c.Context(), op)
 	}
 	return c
 }
@@ -91,8 +90,8 @@ func showStoredCertificates(a *program.Session, dir string) error {
 }
 
 func showLoadedCertificates(ctx context.Context, op *admin) error {
-	var o wire.Overview
-	if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+	o, err := op.overview(ctx)
+	if err != nil {
 		return err
 	}
 

@@ -17,7 +17,6 @@ import (
 )
 
 func newClusterCheckCommand(a *program.Session) *cobra.Command {
-	var flags nodeFlags
 	var full bool
 	var without []string
 	c := &cobra.Command{
@@ -49,35 +48,28 @@ If a wrong clock has left registry time in the future, the check also lists the 
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
-	flags.add(c)
 	c.Flags().BoolVar(&full, "full", false, "also read every row of every node, and verify the stored signatures")
 	c.Flags().StringSliceVar(&without, "without", nil, "only check that the nodes with these `names` can be stopped together now")
 
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		address, err := flags.address(a, c)
-		if err != nil {
-			return err
-		}
-
+	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
 		if c.Flags().Changed("without") {
 			if full {
 				return program.Usagef("--without reads no rows: give either --without or --full")
 			}
-			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), without)
+			return runCheckWithout(ctx, op, without)
 		}
 
-		return runCheck(c.Context(), dial(a, address, long(a, c)), full)
-	}
-	return c
+		return runCheck(ctx, op.long(c), full)
+	})
 }
 
 func runCheck(ctx context.Context, op *admin, full bool) error {
 	began := time.Now()
 	var r checked
-	if err := op.json(ctx, http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
+	if err := op.Call(ctx, http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
 		return err
 	}
-	refused := op.json(ctx, http.MethodPost, wire.PathCheck, wire.Check{Full: full}, &r.CheckReport)
+	refused := op.Call(ctx, http.MethodPost, wire.PathCheck, wire.Check{Full: full}, &r.CheckReport)
 	if refused != nil && r.Clock.Ahead == 0 {
 		return refused
 	}

@@ -1,35 +1,43 @@
 package operatorcmd
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // scriptedNode serves fixed bodies by request URI, and takes two seconds for each.
 type scriptedNode map[string]string
 
-func (n scriptedNode) RoundTrip(r *http.Request) (*http.Response, error) {
+func (n scriptedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	time.Sleep(2 * time.Second)
-	if err := r.Context().Err(); err != nil {
-		return nil, err
-	}
-
-	w := httptest.NewRecorder()
 	if body, found := n[r.URL.RequestURI()]; found {
 		_, _ = io.WriteString(w, body)
 	} else {
 		http.NotFound(w, r)
 	}
-	return w.Result(), nil
+}
+
+// client serves n in memory, until the test ends.
+func (n scriptedNode) client(t *testing.T, session *program.Session, timeout time.Duration) *admin {
+	dial := outbound.Dial
+	t.Cleanup(func() { outbound.Dial = dial })
+	outbound.Dial = func(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
+		return memnet.Dial(ctx, network, address)
+	}
+	return &admin{app: session, Client: adminrpc.Client{Address: memnet.Serve(t, n).Listener.Addr().String(), Timeout: timeout}}
 }
 
 func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
@@ -58,7 +66,7 @@ func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var output strings.Builder
 			session := &program.Session{Stdout: &output, Stderr: &output, Now: time.Now}
-			op := &admin{app: session, http: http.Client{Transport: c.node, Timeout: c.timeout}}
+			op := c.node.client(t, session, c.timeout)
 			err := runCheck(t.Context(), op, true)
 			for _, want := range c.want {
 				if (err != nil) != c.fails || !strings.Contains(fmt.Sprint(&output, err), want) {
@@ -79,7 +87,7 @@ func TestFullCheckReportsDamageWithoutVerifyingHistories(t *testing.T) {
 		}
 		var output strings.Builder
 		session := &program.Session{Stdout: &output, Stderr: &output, Now: time.Now}
-		err := runCheck(t.Context(), &admin{app: session, http: http.Client{Transport: node}}, true)
+		err := runCheck(t.Context(), node.client(t, session, 0), true)
 
 		for _, want := range []string{"NOT IN ORDER", "0 verified", "repair the cluster"} {
 			if err == nil || !strings.Contains(output.String(), want) {

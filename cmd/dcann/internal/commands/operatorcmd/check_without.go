@@ -7,14 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/pemfile"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -43,23 +42,18 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 // awaitMajorityWithout repeats majorityWithout for as long as --retry says, and until the reports are recent enough to decide.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
-	for {
+	policy := o.app.RetryIf(func(err error) (bool, time.Duration) {
+		return errors.Is(err, errOldReports) || errors.Is(err, registry.Unavailable) && time.Since(began) < o.app.Retry, 0
+	})
+	policy.For = retry.Forever
+	return retry.Do(ctx, policy, func() ([]string, error) {
 		elapsed := time.Since(began) // before the call, so that a slow answer makes no report seem newer
-		var overview wire.Overview
-		if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &overview); err != nil {
+		overview, err := o.overview(ctx)
+		if err != nil {
 			return nil, err
 		}
-
-		remaining, err := majorityWithout(overview, names, elapsed)
-		mayRetry := errors.Is(err, registry.Unavailable) && time.Since(began) < o.app.Retry
-		if !mayRetry && !errors.Is(err, errOldReports) {
-			return remaining, err
-		}
-
-		if !timeutil.Sleep(ctx, operatorPause) {
-			return nil, err
-		}
-	}
+		return majorityWithout(overview, names, elapsed)
+	})
 }
 
 // majorityWithout returns the healthy voters besides names whose reports are newer than maxAge, if they are a majority of all

@@ -1,6 +1,7 @@
 package operatorcmd
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,7 +16,6 @@ import (
 )
 
 func newClusterConfirmClockCommand(a *program.Session) *cobra.Command {
-	var flags nodeFlags
 	c := &cobra.Command{
 		Use:   "confirm-clock --config FILE",
 		Short: "confirm that a node's clock is correct after a clock warning",
@@ -32,29 +32,23 @@ by more than 5 s.`,
 		Example:     `  dcann cluster confirm-clock --config D/n1/node.yaml`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
-		RunE: func(c *cobra.Command, _ []string) error {
-			address, err := flags.address(a, c)
-			if err != nil {
-				return err
-			}
-
-			var r wire.ClockReport
-			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodPost, wire.PathClock, nil, &r); err != nil {
-				return err
-			}
-
-			return a.Show(r, func(w io.Writer) {
-				_ = program.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
-					r.Time.Format(time.RFC3339), program.Visible(r.Node))
-				if r.Doubt == "" {
-					_ = program.PrintLine(w, "nothing spoke against it")
-				}
-				writeAhead(w, r)
-			})
-		},
 	}
-	flags.add(c)
-	return c
+
+	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
+		var r wire.ClockReport
+		if err := op.Call(ctx, http.MethodPost, wire.PathClock, nil, &r); err != nil {
+			return err
+		}
+
+		return a.Show(r, func(w io.Writer) {
+			_ = program.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
+				r.Time.Format(time.RFC3339), program.Visible(r.Node))
+			if r.Doubt == "" {
+				_ = program.PrintLine(w, "nothing spoke against it")
+			}
+			writeAhead(w, r)
+		})
+	})
 }
 
 // writeAhead lists the entries that the registry dates later than the node's clock. It writes nothing if

@@ -1,21 +1,23 @@
 package operatorcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net/http"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 func newClusterFoundCommand(a *program.Session) *cobra.Command {
-	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "found --config FILE",
 		Short: "bootstrap a new registry on nodes that wait for it",
@@ -34,31 +36,23 @@ contains any registry's backups, or cannot be listed.`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
-	node.add(c)
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		address, err := node.address(a, c)
-		if err != nil {
-			return err
-		}
-
-		settings, err := node.backupSettings(a)
+	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
+		settings, err := op.backupSettings()
 		if err != nil {
 			return err
 		}
 		if settings.Dir != "" {
-			if err := backups.CheckNoRegistry(c.Context(), backupflags.Env(a, settings), settings.Dir); err != nil {
+			if err := backups.CheckNoRegistry(ctx, backupflags.Env(a, settings), settings.Dir); err != nil {
 				return fmt.Errorf("nothing was founded, because %w", err)
 			}
 			a.Say("%s has no backups of an earlier registry", settings.Dir)
 		}
 
-		op := dial(a, address, a.Timeout)
-		err = op.post(c.Context(), wire.PathFound, nil)
-		foundedByEarlierTry := op.repeated && errors.Is(err, registry.Conflict)
+		err = op.Call(ctx, http.MethodPost, wire.PathFound, nil, nil)
+		foundedByEarlierTry := adminrpc.Repeated(err) && errors.Is(err, registry.Conflict)
 		if err != nil && !foundedByEarlierTry {
 			return err
 		}
 		return a.Did(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
-	}
-	return c
+	})
 }

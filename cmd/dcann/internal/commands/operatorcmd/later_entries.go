@@ -2,10 +2,8 @@ package operatorcmd
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dcann/dcann/node/archive"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // warnOfLaterEntries warns if the node's Raft log reaches further than its stale backup. A backup has only the state, and a
@@ -17,8 +15,8 @@ func (o *admin) warnOfLaterEntries(ctx context.Context, h archive.Header) {
 		return
 	}
 
-	var overview wire.Overview
-	if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &overview); err != nil {
+	overview, err := o.overview(ctx)
+	if err != nil {
 		o.app.Say("WARNING: cannot tell whether the Raft log of node %s has entries that the backup lacks: %v. %s",
 			h.Node, err, advice)
 		return

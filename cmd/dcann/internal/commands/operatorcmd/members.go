@@ -14,6 +14,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -54,17 +57,17 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		if err != nil {
 			return program.Usage(err)
 		}
-		address, err := node.address(a, c)
+		op, err := node.client(a, c)
 		if err != nil {
 			return err
 		}
 
 		question := wire.Join{Name: p.Name, Address: p.Address, Replica: replica}
-		op := dial(a, address, long(a, c))
+		op = op.long(c)
 		told, stop := context.WithCancel(c.Context())
 		var telling sync.WaitGroup
 		telling.Go(func() { op.tellJoin(told, p.Name) })
-		err = op.json(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
+		err = op.Call(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
 		stop()
 		telling.Wait()
 		if err != nil {
@@ -85,8 +88,8 @@ const joinPoll = 2 * time.Second
 // tellJoin reports the progress of a node that joins, until ctx is done.
 func (op *admin) tellJoin(ctx context.Context, name string) {
 	for timeutil.Sleep(ctx, joinPoll) {
-		var o wire.Overview
-		if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+		o, err := op.overview(ctx)
+		if err != nil {
 			continue
 		}
 		for _, n := range o.Nodes {
@@ -99,7 +102,6 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 }
 
 func newClusterRemoveCommand(a *program.Session) *cobra.Command {
-	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "remove --config FILE NAME",
 		Short: "remove a node from the cluster permanently",
@@ -111,28 +113,38 @@ it counts towards the quorum until you do. The command asks before it removes a 
 		Example:     `  dcann cluster remove --config D/n1/node.yaml n3`,
 		Args:        cli.Exactly("NAME"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
-		RunE: func(c *cobra.Command, args []string) error {
-			address, err := node.address(a, c)
-			if err != nil {
-				return err
-			}
-
-			if err := confirmRemoval(c.Context(), dial(a, address, a.Timeout), args[0]); err != nil {
-				return err
-			}
-
-			op := dial(a, address, a.Timeout)
-			err = op.json(c.Context(), http.MethodPost, wire.PathRemove, wire.Remove{Name: args[0]}, nil)
-			removedByEarlierTry := op.repeated && errors.Is(err, registry.NotFound)
-			if err != nil && !removedByEarlierTry {
-				return err
-			}
-			return a.Did(map[string]string{"removed": args[0]},
-				"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint(node.file))
-		},
 	}
-	node.add(c)
-	return c
+
+	return atNode(a, c, func(ctx context.Context, op *admin, args []string) error {
+		if err := confirmRemoval(ctx, op, args[0]); err != nil {
+			return err
+		}
+
+		err := op.Call(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: args[0]}, nil)
+		removedByEarlierTry := adminrpc.Repeated(err) && errors.Is(err, registry.NotFound)
+		if cause.Of(err) == cause.OutcomeUnknown && op.awaitRemoval(ctx, args[0]) == nil { // a removed leader may not answer
+			err = nil
+		}
+		if err != nil && !removedByEarlierTry {
+			return err
+		}
+		return a.Did(map[string]string{"removed": args[0]},
+			"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint(op.file))
+	})
+}
+
+// awaitRemoval returns nil once the node knows that the named member is removed. It waits for as long as --retry says.
+func (op *admin) awaitRemoval(ctx context.Context, name string) error {
+	return retry.Run(ctx, op.app.RetryIf(nil), func() error {
+		o, err := op.overview(ctx)
+		if err != nil || o.Removed && o.Node == name {
+			return err
+		}
+		if slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == name }) {
+			return errors.New("it is still a member")
+		}
+		return checkLeaderAnswered(o)
+	})
 }
 
 // confirmRemoval asks before the cluster loses a voter that works.
@@ -140,8 +152,8 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 	if op.app.Yes {
 		return nil
 	}
-	var o wire.Overview
-	if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+	o, err := op.overview(ctx)
+	if err != nil {
 		return err
 	}
 
@@ -157,7 +169,6 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 }
 
 func newClusterTransferCommand(a *program.Session) *cobra.Command {
-	var node nodeFlags
 	var to string
 	c := &cobra.Command{
 		Use:   "transfer --config FILE",
@@ -171,30 +182,23 @@ gracefully does it automatically.`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
-	node.add(c)
 	c.Flags().StringVar(&to, "to", "", "name of the new leader (default: the healthiest member)")
 
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		address, err := node.address(a, c)
-		if err != nil {
-			return err
-		}
+	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
 		if to == "" && c.Flags().Changed("to") {
 			return program.Usagef("--to is empty: name a member, or omit --to to allow any member")
 		}
 
-		op := dial(a, address, a.Timeout)
-		if err := op.json(c.Context(), http.MethodPost, wire.PathTransfer, wire.Transfer{To: to}, nil); err != nil {
+		if err := op.Call(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: to}, nil); err != nil {
 			return err
 		}
 
 		var o wire.Overview
 		if to != "" {
 			o.Leader = to
-		} else if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil || o.Leader == "" {
+		} else if err := op.Call(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil || o.Leader == "" {
 			return a.Did(map[string]string{}, "another node leads")
 		}
 		return a.Did(map[string]string{"leader": o.Leader}, "%s leads", o.Leader)
-	}
-	return c
+	})
 }

@@ -1,6 +1,7 @@
 package operatorcmd
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -11,7 +12,6 @@ import (
 )
 
 func newClusterOverruleCommand(a *program.Session) *cobra.Command {
-	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "overrule --config FILE WITNESS",
 		Short: "resume signing the log despite a witness's objection",
@@ -32,24 +32,19 @@ a drill's or forged, give the word "backups" as WITNESS.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:        cli.Exactly("WITNESS"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
-		RunE: func(c *cobra.Command, args []string) error {
-			address, err := node.address(a, c)
-			if err != nil {
-				return err
-			}
-			if err := cli.ConfirmLoss(c.Context(), a, "if any node's files were rolled back, the next checkpoint forks the log, "+
-				"and clients reject it permanently"); err != nil {
-				return err
-			}
-
-			q := wire.Overrule{Witness: args[0]}
-			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodPost, wire.PathOverrule, q, nil); err != nil {
-				return err
-			}
-			return a.Did(map[string]string{"overruled": q.Witness},
-				"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", program.Visible(q.Witness))
-		},
 	}
-	node.add(c)
-	return c
+
+	return atNode(a, c, func(ctx context.Context, op *admin, args []string) error {
+		if err := cli.ConfirmLoss(ctx, a, "if any node's files were rolled back, the next checkpoint forks the log, "+
+			"and clients reject it permanently"); err != nil {
+			return err
+		}
+
+		q := wire.Overrule{Witness: args[0]}
+		if err := op.Call(ctx, http.MethodPost, wire.PathOverrule, q, nil); err != nil {
+			return err
+		}
+		return a.Did(map[string]string{"overruled": q.Witness},
+			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", program.Visible(q.Witness))
+	})
 }

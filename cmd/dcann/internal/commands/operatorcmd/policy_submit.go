@@ -37,11 +37,11 @@ resolvers would then reject the whole country. The error says what to request fr
 			if err != nil {
 				return err
 			}
-			address, err := node.address(a, c)
+			op, err := node.client(a, c)
 			if err != nil {
 				return err
 			}
-			return submitPolicy(c.Context(), a, address, text)
+			return submitPolicy(c.Context(), op, text)
 		},
 	}
 	node.add(c)
@@ -49,16 +49,15 @@ resolvers would then reject the whole country. The error says what to request fr
 }
 
 // submitPolicy sends a signed policy to a node at its operator's address.
-func submitPolicy(ctx context.Context, a *program.Session, address nodeAddress, text []byte) error {
-	op := dial(a, address, a.Timeout)
+func submitPolicy(ctx context.Context, op *admin, text []byte) error {
 	if err := confirmPolicy(ctx, op, text); err != nil {
 		return err
 	}
-	if err := op.post(ctx, wire.PathPolicy, text); err != nil {
+	if err := op.Call(ctx, http.MethodPost, wire.PathPolicy, text, nil); err != nil {
 		return err
 	}
-	a.Say("the policy is in force")
-	return a.Show(map[string]bool{"inForce": true}, func(io.Writer) {})
+	op.app.Say("the policy is in force")
+	return op.app.Show(map[string]bool{"inForce": true}, func(io.Writer) {})
 }
 
 // confirmPolicy asks before a policy drops or promotes an accreditation key. It leaves it to the node to refuse a policy that cannot follow
@@ -68,8 +67,8 @@ func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 	if err != nil || op.app.Yes {
 		return nil
 	}
-	var o wire.Overview
-	if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+	o, err := op.overview(ctx)
+	if err != nil {
 		return err
 	}
 

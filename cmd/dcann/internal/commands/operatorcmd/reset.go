@@ -2,16 +2,15 @@ package operatorcmd
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -86,29 +85,22 @@ func runReset(a *program.Session, config node.Config) error {
 
 // checkRefilled returns nil once the node is a member with data, and knows a leader. It waits for as long as --retry says.
 func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
-	const refusal = "nothing was deleted, because the old data may be the only copy: %w. First join or restore the node, and start it. " +
-		"If the disk is too full for that, or the node is retired, add --force"
-
-	address, err := from.address(a, c)
+	op, err := from.client(a, c)
+	if err == nil {
+		err = retry.Run(c.Context(), a.RetryIf(retry.On(registry.Unavailable)), func() error {
+			o, err := op.overview(c.Context())
+			hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
+			if err == nil && (!hasData || o.Leader == "" || o.Removed) {
+				return registry.Errorf(registry.Unavailable, "the node has no new data yet, or knows no leader")
+			}
+			return err
+		})
+	}
 	if err != nil {
-		return fmt.Errorf(refusal, err)
+		return fmt.Errorf("nothing was deleted, because the old data may be the only copy: %w. "+
+			"First join or restore the node, and start it. If the disk is too full for that, or the node is retired, add --force", err)
 	}
-	op := dial(a, address, a.Timeout)
-
-	for deadline := a.Now().Add(a.Retry); ; time.Sleep(operatorPause) {
-		var o wire.Overview
-		if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
-			return fmt.Errorf(refusal, err)
-		}
-
-		hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
-		if hasData && o.Leader != "" && !o.Removed {
-			return nil
-		}
-		if !a.Now().Before(deadline) {
-			return fmt.Errorf(refusal, registry.Errorf(registry.Unavailable, "the node has no new data yet, or knows no leader"))
-		}
-	}
+	return nil
 }
 
 func runPurge(a *program.Session, config node.Config, check func() error) error {

@@ -1,9 +1,9 @@
 package operatorcmd
 
 import (
+	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +20,6 @@ import (
 )
 
 func newClusterStatusCommand(a *program.Session) *cobra.Command {
-	var node nodeFlags
 	var check bool
 	c := &cobra.Command{
 		Use:   "status --config FILE",
@@ -60,26 +59,21 @@ Notes, the machine-loss line and "no witness is configured" do not affect the ex
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, _ []string) error {
-			address, err := node.address(a, c)
-			if err != nil {
-				return err
-			}
-			var o wire.Overview
-			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
-				return err
-			}
-
-			err = a.Show(o, func(w io.Writer) { writeOverview(w, o) })
-			if err != nil || !check {
-				return err
-			}
-			return checkOverview(o)
-		},
 	}
-	node.add(c)
 	c.Flags().BoolVar(&check, "check", false, "exit with 1 if the cluster needs attention, and with 3 if it has no leader")
-	return c
+
+	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
+		o, err := op.overview(ctx)
+		if err != nil {
+			return err
+		}
+
+		err = a.Show(o, func(w io.Writer) { writeOverview(w, o) })
+		if err != nil || !check {
+			return err
+		}
+		return checkOverview(o)
+	})
 }
 
 // checkLeaderAnswered returns an error of kind Unavailable unless o is the leader's view.

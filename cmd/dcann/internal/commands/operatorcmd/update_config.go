@@ -2,10 +2,10 @@ package operatorcmd
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/outfile"
 	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -135,29 +136,25 @@ func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters 
 		return voters, cluster, err
 	}
 
-	address, err := u.node.address(a, c)
+	op, err := u.node.client(a, c)
 	if err != nil {
 		return nil, cluster, err
 	}
-	op := dial(a, address, a.Timeout)
 
 	// Removing the leader causes an election, which may still be going on.
-	deadline := a.Now().Add(a.Retry)
-	for {
-		var o wire.Overview
-		if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
-			return nil, cluster, err
-		}
-
-		voters, err = votersOf(o)
-		if err == nil {
-			return voters, o, nil
-		}
-		if o.Removed || !a.Now().Before(deadline) {
-			return nil, cluster, fmt.Errorf("%w, so the voters are not certain: see dcann cluster status, or give them with --node", err)
-		}
-		time.Sleep(operatorPause)
+	electing := func(err error) (bool, time.Duration) {
+		return errors.Is(err, registry.Unavailable) && !cluster.Removed, 0
 	}
+	err = retry.Run(c.Context(), a.RetryIf(electing), func() (err error) {
+		if cluster, err = op.overview(c.Context()); err != nil {
+			return err
+		}
+		if voters, err = votersOf(cluster); err != nil {
+			return fmt.Errorf("%w, so the voters are not certain: see dcann cluster status, or give them with --node", err)
+		}
+		return nil
+	})
+	return voters, cluster, err
 }
 
 // votersOf returns the voters in an overview. The error's kind is Unavailable if they may be outdated, or are about to change.

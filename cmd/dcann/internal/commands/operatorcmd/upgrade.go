@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -26,7 +26,6 @@ const heardLately = 3 * time.Second
 const heardPatience = 3 * time.Second
 
 func newClusterUpgradeCommand(a *program.Session) *cobra.Command {
-	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "upgrade --config FILE",
 		Short: "raise the cluster version after all nodes are upgraded",
@@ -41,55 +40,47 @@ call the cluster version "level".`,
 		Example:     `  dcann cluster upgrade --config D/n1/node.yaml`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
-		RunE: func(c *cobra.Command, _ []string) error {
-			address, err := node.address(a, c)
-			if err != nil {
-				return err
-			}
-
-			op := dial(a, address, a.Timeout)
-			o, next, limit, err := op.nextVersion(c.Context())
-			if err != nil {
-				return err
-			}
-
-			done := fmt.Sprintf("the cluster version is %d already", next)
-			if next != o.ClusterVersion {
-				if err := op.post(c.Context(), wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(next), 10))); err != nil {
-					return err
-				}
-				done = fmt.Sprintf("the cluster version is %d, it was %d", next, o.ClusterVersion)
-			}
-
-			raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
-			if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion > next }) {
-				return a.Did(raised, "%s; %s", done, limit)
-			}
-			if err := a.Did(raised, "%s", done); err != nil {
-				return err
-			}
-			return fmt.Errorf("%s: upgrade and restart those nodes, and run this command again", limit)
-		},
 	}
-	node.add(c)
-	return c
+
+	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
+		o, next, limit, err := op.nextVersion(ctx)
+		if err != nil {
+			return err
+		}
+
+		done := fmt.Sprintf("the cluster version is %d already", next)
+		if next != o.ClusterVersion {
+			if err := op.Call(ctx, http.MethodPost, wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(next), 10)), nil); err != nil {
+				return err
+			}
+			done = fmt.Sprintf("the cluster version is %d, it was %d", next, o.ClusterVersion)
+		}
+
+		raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
+		if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion > next }) {
+			return a.Did(raised, "%s; %s", done, limit)
+		}
+		if err := a.Did(raised, "%s", done); err != nil {
+			return err
+		}
+		return fmt.Errorf("%s: upgrade and restart those nodes, and run this command again", limit)
+	})
 }
 
 // nextVersion repeats clusterVersionFor for a while, because a new leader has not heard from all members yet.
 func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint32, limit string, err error) {
-	for end := time.Now().Add(heardPatience); ; {
-		seen = wire.Overview{}
-		if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &seen); err != nil {
-			return seen, 0, "", err
+	reached := false // Client has its own limit for a node that does not answer
+	policy := retry.Policy{For: heardPatience, First: 100 * time.Millisecond,
+		If: func(error) (bool, time.Duration) { return reached, 0 }}
+	err = retry.Run(ctx, policy, func() (err error) {
+		seen, err = o.overview(ctx)
+		reached = err == nil
+		if reached {
+			next, limit, err = clusterVersionFor(seen)
 		}
-		next, limit, err = clusterVersionFor(seen)
-		if err == nil || time.Now().After(end) {
-			return seen, next, limit, err
-		}
-		if !timeutil.Sleep(ctx, 100*time.Millisecond) {
-			return seen, 0, "", ctx.Err()
-		}
-	}
+		return err
+	})
+	return seen, next, limit, err
 }
 
 // clusterVersionFor returns the highest cluster version that all members know, but never less than the present one. limit says
