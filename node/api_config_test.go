@@ -2,58 +2,55 @@ package node
 
 import (
 	"reflect"
-	"slices"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 )
 
-// setValues gives each text, number, switch and list of a struct a value other than zero.
-func setValues(v reflect.Value) {
-	for i := range v.NumField() {
-		switch field := v.Field(i); {
-		case !field.CanSet():
-		case field.Kind() == reflect.String:
-			field.SetString(v.Type().Field(i).Name)
-		case field.Kind() == reflect.Bool:
-			field.SetBool(true)
-		case field.CanInt():
-			field.SetInt(int64(i + 1))
-		case field.CanUint():
-			field.SetUint(uint64(i + 1))
-		case field.CanFloat():
-			field.SetFloat(float64(i + 1))
-		case field.Kind() == reflect.Slice:
-			field.Set(reflect.MakeSlice(field.Type(), i+1, i+1))
+// setValues gives each setting of c a value other than zero.
+func setValues(c *Config) {
+	for i, f := range setting.Fields(c) {
+		switch {
+		case f.IsNumber():
+			f.Value.Set(reflect.ValueOf(i + 1).Convert(f.Value.Type()))
+		case f.Value.Kind() == reflect.Bool:
+			f.Value.SetBool(true)
+		case f.Value.Kind() == reflect.Slice:
+			f.Value.Set(reflect.MakeSlice(f.Value.Type(), i+1, i+1))
+		default:
+			f.Value.SetString(f.Name)
 		}
 	}
 }
 
-// A setting that apiConfig forgets would be accepted, documented and ignored.
-func TestSettingsReachTheAPI(t *testing.T) {
+// A setting that does not arrive, or that a field of the same name hides, would be accepted, documented and ignored.
+func TestSettingsReachTheirPackage(t *testing.T) {
 	t.Parallel()
 	n := &Node{version: "test"}
-	setValues(reflect.ValueOf(&n.config).Elem())
+	setValues(&n.config)
 	n.config.Clock = clock.Machine{}
-	config := reflect.ValueOf(n.apiConfig(&session{cluster: new(cluster.Cluster), metrics: prometheus.NewRegistry()}))
+	apiConfig := n.apiConfig(&session{cluster: new(cluster.Cluster), metrics: prometheus.NewRegistry()})
 
-	keepsDefault := []string{
-		"MaxStreams", "StreamLife", "WriteTimeout", "BodySilence", "BodyTimeout", "SealWait", "Heartbeat",
+	for _, tt := range []struct{ settings, config any }{
+		{n.config.APISettings, apiConfig},
+		{n.config.ClusterSettings, n.config.cluster(nil)},
+	} {
+		for field, want := range reflect.ValueOf(tt.settings).Fields() {
+			got := reflect.ValueOf(tt.config).FieldByName(field.Name)
+			if want.IsZero() || !reflect.DeepEqual(got.Interface(), want.Interface()) {
+				t.Errorf("%T.%s is %v, and the setting is %v: does it lack its tags, or does another field have its name?",
+					tt.config, field.Name, got, want)
+			}
+		}
 	}
-	for i := range config.NumField() {
-		name := config.Type().Field(i).Name
-		got := config.Field(i)
-		setting := reflect.ValueOf(n.config).FieldByName(name)
 
-		switch {
-		case name == "CacheBytes": // the node's setting of this name is for the state
-		case setting.IsValid() && got.Kind() != reflect.Func && !reflect.DeepEqual(got.Interface(), setting.Interface()):
-			t.Errorf("api.Config.%s is %v, but the node's setting is %v: pass it on in apiConfig", name, got, setting)
-		case got.IsZero() && !slices.Contains(keepsDefault, name):
-			t.Errorf("a node never sets api.Config.%s: set it in apiConfig, or list it in this test", name)
+	for field, value := range reflect.ValueOf(apiConfig).Fields() {
+		if value.Kind() == reflect.Func && value.IsNil() {
+			t.Errorf("a node never sets api.Config.%s: set it in apiConfig", field.Name)
 		}
 	}
 }

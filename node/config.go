@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
@@ -16,51 +18,45 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"
-	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config has all settings of a node. A field with its zero value has its default, unless noted. These
-// comments are the manual; `dcann serve --help` is a short form of them. A new setting also needs a flag in
-// cmd/dcann/internal/server/nodeconfig. If it is for the cluster, Config.cluster passes it on (mesh.go).
+// Config has all settings of a node. A field with its zero value has its default, unless noted. The comments are the manual.
+// The tags declare each setting's flag, default and bounds: see "A new setting" in ARCHITECTURE.md.
 type Config struct {
 	// Data is the directory for everything that the node must not lose. It should be on a disk of its own.
 	// The node creates it if necessary, with mode 0700. Required.
-	Data string
+	Data string `setting:"path,own" help:"the registry's data directory; two servers cannot share one"`
 
 	// Name is the name of this node, different from those of the registry's other nodes. It can never change
 	// for the same Data. Default "node-1".
-	Name string
+	Name string `default:"node-1" setting:"own" help:"permanent name of this node"`
 
 	// HTTP is the address of the public listener, host:port. Port 0 picks a free port. Default
 	// 127.0.0.1:7400, which other machines cannot reach.
-	HTTP string
+	HTTP string `default:"127.0.0.1:7400" setting:"own" help:"public listen address, host:port; port 0 picks a free port"`
 
 	// TLSCert and TLSKey are PEM files. With them the public listener speaks only HTTPS. Changed files are
 	// loaded within 2 s, if certificate and key match. The key must not be world-readable.
-	TLSCert string
-	TLSKey  string
+	TLSCert string `setting:"path,own" help:"PEM certificate for HTTPS; reloaded when it changes"`
+	TLSKey  string `setting:"path,own" help:"PEM private key for --tls-cert"`
 
 	// Admin is the address for the operator's commands, which give full control: "unix:<path>", a loopback
 	// host:port, or "off". Default unix:<Data>/admin.sock. Calls to host:port need the bearer token that
 	// the node writes to <Data>/admin.token at each start.
-	Admin string
+	Admin string `setting:"own" help:"admin address: unix:PATH, loopback host:port, or off (default unix:DATA/admin.sock)"`
 
 	// Country is the country of the registry, two lower-case letters. It can never change.
 	// Default: the country in Policy, or xz with Dev.
-	Country registry.Country
-
-	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. The node publishes it at / and
-	// /.well-known/dcann-registry, and dcann org create prints it. Give all nodes the same. Default: none.
-	Contact string
+	Country registry.Country `setting:"own" help:"the registry's country; must match the policy"`
 
 	// NodeListen is the address, host:port, where this node listens for the registry's other nodes. They use
 	// mutual TLS. Leave it empty for a registry of one node. Prefer :port to the machine's own name, which
 	// /etc/hosts often maps to a loopback address.
-	NodeListen string
+	NodeListen string `setting:"own" help:"listen address for peers (mutual TLS), host:port; without it, the node runs standalone"`
 
 	// NodeAddress is the address, host:port, where the other nodes reach this one. Default: the address of
 	// this node in Nodes, or else NodeListen.
-	NodeAddress string
+	NodeAddress string `setting:"own" help:"host:port where other nodes reach this node (default its own entry in --node, else --node-listen)"`
 
 	// Nodes lists the registry's voting nodes and their addresses. At least one is required with NodeListen.
 	// To found a registry, give every founding node the same complete list, and start them in any order.
@@ -68,42 +64,37 @@ type Config struct {
 	//
 	// Run dcann cluster update-config whenever the voters change. The list's addresses override those that the cluster
 	// has stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
-	Nodes []peerrpc.Peer
+	Nodes []peerrpc.Peer `flag:"node" setting:"own" help:"a founding member, NAME=HOST:PORT; repeat for each, identically on all nodes; later, list the current voters"`
 
 	// ManualFounding makes a test country's node without data wait for dcann cluster found, unless it can join its registry.
 	// A real country's node always waits, because founding a registry twice forks its log.
-	ManualFounding bool
+	ManualFounding bool `setting:"shared" help:"in a test country too, make an empty node wait for dcann cluster found"`
 
 	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its
 	// key, and the authorities that sign the certificates of all nodes. Changed files are loaded within 2 s.
-	NodeCert, NodeKey, NodeCA string
+	NodeCert string `setting:"path,own" help:"PEM certificate for peer connections, with the node's name as its DNS name; reloaded when it changes"`
+	NodeKey  string `setting:"path,own" help:"PEM private key for --node-cert, mode 0600"`
+	NodeCA   string `setting:"path,own" help:"PEM certificates of the CA that issues all node certificates; reloaded when they change"`
 
 	// Replica makes this node a read replica, which answers reads and never votes. A node that already votes
 	// refuses to start with this setting: first remove the node from the registry and empty Data.
 	// Guard a replica like a voter: it has all the data, and can ask for changes of membership and leadership.
-	Replica bool
+	Replica bool `setting:"own" help:"run as a read replica, which has all data and serves reads, but never votes"`
 
-	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry, at least 30 s. It is
-	// removed only if at least three voters remain, and does not rejoin by itself. The default is never. Keep that if the voters
-	// span several sites, or one site can end up with a majority.
-	RemoveDeadAfter time.Duration
-
-	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are
-	// far apart, set it to ten times the round trip or more. Default 500 ms, at most 2.5 s.
-	ElectionTimeout time.Duration
+	ClusterSettings
 
 	// Policy is a file with the signed first policy (dcann policy new). A first start needs it, unless Dev is
 	// set. Later starts only check that it belongs to this registry.
-	Policy string
+	Policy string `setting:"path,own" help:"signed first policy, for the first start (dcann policy new)"`
 
 	// CheckpointKey is a file with the Ed25519 key that signs the checkpoints of the log (dcann key new),
 	// mode 0600. All voters need the same key, and replicas none. If the leader lacks the key, new changes
 	// get no proofs. With Dev, the default is a key that the node creates under Data.
-	CheckpointKey string
+	CheckpointKey string `setting:"path,own,shared" help:"Ed25519 key file that signs the log; must be the same on all voters (dcann key new)"`
 
 	// LogHost is the host name of the registry's operator, such as registry.example. With the country it forms the
 	// log's name (its origin), which clients pin. It must be the same on all voters. Required with CheckpointKey.
-	LogHost string
+	LogHost string `setting:"own,shared" help:"with --checkpoint-key: the operator's host name, which starts the log's origin"`
 
 	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
 	// voters the same file, usually the one that you publish. /readyz warns if there is no witness.
@@ -113,96 +104,70 @@ type Config struct {
 	//
 	// With a root zone, the leader collects the zone's quorum too, but waits for it only while the zone's cosigners work.
 	// If they stop responding, one checkpoint is 8 s late, and only clients of the zone lose their proofs.
-	Witnesses string
+	Witnesses string `setting:"path,shared" help:"trust file with the witnesses and auditors that cosign the log (dcann witness --help)"`
 
 	// Zone lists the URLs or absolute directories of the root zone. ZoneRoot is a trusted root file of that
 	// zone, such as 1.root.json. Default: none.
 	//
 	// The node fetches the root zone regularly, and serves a copy at /zone/. A new registry publishes no
 	// proofs until the first fetch has succeeded.
-	Zone     []string
-	ZoneRoot string
+	Zone     []string `setting:"shared" help:"URLs or absolute directories of the root zone, which the node follows and serves"`
+	ZoneRoot string   `setting:"path,shared" help:"with --zone: trusted root file of the zone, such as 1.root.json"`
 
 	// ZoneRefresh is how often the zone is fetched, from 1 s to 1 h. Default 5 s. When the board adds a required
 	// witness, lookups can fail for about this long.
-	ZoneRefresh time.Duration
+	ZoneRefresh time.Duration `min:"1s" max:"1h" help:"root zone refresh interval (default 5s)"`
 
 	// CA is a PEM file with authorities that may sign the certificates of the zone's hosts, of other countries and
 	// of witnesses. The system's authorities count too. Default: none.
-	CA string
+	CA string `setting:"path" help:"PEM file of CA certificates for zone hosts and witnesses, in addition to the system CAs (DCANN_CA)"`
 
 	// ProxyAll makes the node use HTTPS_PROXY also for the countries and witnesses that the root zone lists.
 	// By default it uses the proxy only for the addresses in Zone and Witnesses.
-	ProxyAll bool
+	ProxyAll bool `help:"also use HTTPS_PROXY for third-party addresses, such as other countries and vaults"`
 
 	// ProxyByName lets a node without DNS reach other countries and witnesses through HTTPS_PROXY. The proxy
 	// resolves their names, and must refuse private addresses. It implies ProxyAll.
-	ProxyByName bool
+	ProxyByName bool `help:"like --proxy-all, but the proxy resolves host names and must block private addresses"`
 
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only test country codes such as xz are
 	// allowed, because anyone who controls the machine can accredit any organisation.
-	Dev bool
+	Dev bool `setting:"own" help:"run a test registry, which generates its own accreditation key and policy under --data"`
 
 	// RecoveryWindow is how long a record's higher-ranked key can undo a change by a lower-ranked key, in whole seconds,
 	// from 1 s to 30 days. Only with Dev: in other registries the signed policy sets it. Default 72 h.
-	RecoveryWindow time.Duration
-
-	// MinFree is the free space under Data, in bytes, below which the node refuses writes. Recoveries and statuses
-	// of organisations go on down to half of it, and proofs to about a quarter. The value must cover one second of writes, plus
-	// a flush of the node's memory to disk. Default 256 MiB.
-	MinFree uint64
-
-	// LogBytes is how many bytes of the Raft log are kept, so that a node can catch up after an outage. A node that
-	// is further behind receives the whole state instead. Until that node has caught up, up to eight
-	// times as much of the log is kept. Default 256 MiB, at least 256 KiB.
-	LogBytes int64
+	RecoveryWindow time.Duration `setting:"own" help:"with --dev: how long a stronger key can undo an operation (default 72h)"`
 
 	// EraseWithin is the time within which erased data leaves a running node's directory. A large registry spreads the work
 	// over it, so a shorter time writes more. At least three times ScrubEvery. Default 7 days, or that if it is more.
-	EraseWithin time.Duration
+	EraseWithin time.Duration `min:"1s" setting:"shared" help:"deadline for removing erased data from disk (default 7d, or 3 times --scrub-every if more)"`
 
 	// ScrubEvery is the shortest time between two rewrites of the tables that still hold erased data. If you set only this, the
 	// node rewrites them that often, however large they are. A node that was away for less catches up from the Raft log, within
 	// LogBytes. Default 1 h, or a third of EraseWithin if that is less.
-	ScrubEvery time.Duration
+	ScrubEvery time.Duration `setting:"shared" help:"minimum time between rewrites of tables with erased data; if set alone, also the maximum (default 1h)"`
 
 	// ShutdownDelay is how long the node serves on after it is asked to stop, while /readyz fails. Make it longer than
 	// your load balancer takes to notice that. At most 1 h. Default 0.
-	ShutdownDelay time.Duration
+	ShutdownDelay time.Duration `min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// ShutdownGrace is how long running requests may take to end when the node stops. Default 10 s.
-	ShutdownGrace time.Duration
+	ShutdownGrace time.Duration `default:"10s" help:"how long to wait for in-flight requests at shutdown"`
 
 	// CacheBytes is the size of the memory cache for the state on disk, at least 1 MiB. Default 128 MiB, or less if the
 	// node's memory is limited to less than 608 MiB.
-	CacheBytes int64
+	CacheBytes int64 `min:"1MiB" setting:"size" help:"size of the state's block cache (default 128MiB, or less under a memory limit)"`
 
-	// RequestsPerSecond and CreationsPerHour limit the requests and the new records of one network address.
-	// Each node counts separately. An IPv6 /64 counts as one address, and a /48 gets 8 times the limit.
-	// Default 1000 and 100; 0 means the default. For no limit, write never, or a negative value.
-	RequestsPerSecond, CreationsPerHour int
-
-	// CreationsByNetwork raises or lowers the limit on new records for some networks, as a list of NETWORK=NUMBER.
-	// All addresses of a network share that number per hour, in place of CreationsPerHour. The longest matching prefix counts.
-	// For no limit, write never, or a negative number. 0 is refused. Default: none.
-	CreationsByNetwork []api.NetworkLimit
-
-	// Withhold takes organisations out of searches and the explorer, as a list of DID=REFERENCE. The reference names
-	// the court's order, and is published. An entry counts only while its organisation is suspended or revoked.
-	// Give all nodes the same list. Default: none.
-	Withhold []wire.Withholding
-
-	// LimitLoopback applies the rate limits also to programs on this machine, which are exempt by default.
-	// Requests from web pages or through a local proxy are always limited.
-	LimitLoopback bool
-
-	// TrustedProxies lists the networks whose X-Forwarded-For header is trusted. Default: none. All clients of any
-	// other proxy share the limits of one address. For a proxy on this machine, give 127.0.0.1/32.
-	TrustedProxies []netip.Prefix
-
+	APISettings
 	Parts
 }
+
+// The settings that are declared in the packages that use them.
+type (
+	APISettings     = api.Settings
+	ClusterSettings = cluster.Settings
+)
 
 // Parts are the replaceable dependencies of a node. The zero value selects the production defaults. Tests use Parts
 // to inject faults.
@@ -236,35 +201,18 @@ type Parts struct {
 	Wire func(*cluster.Config)
 }
 
-// Limits of ElectionTimeout. A read with consistency=bounded must return data at most 5 s old, which limits the leader's
-// lease to cluster.MaxLeaseTimeout. The lease is 4/5 of the election timeout (leaseTimeout), hence the 5/4.
-const (
-	minElectionTimeout = 50 * time.Millisecond
-	maxElectionTimeout = cluster.MaxLeaseTimeout * 5 / 4
-)
-
-// Lower limits of CacheBytes and RemoveDeadAfter. A smaller cache cannot hold the working set. A member that is
-// silent for a shorter time may only be restarting.
-const (
-	minCacheBytes      = 1 << 20
-	minRemoveDeadAfter = 30 * time.Second
-)
-
-// minLogBytes is the lower limit of LogBytes.
-const minLogBytes = 256 << 10
+// maxElectionTimeout limits ElectionTimeout. A read with consistency=bounded must return data at most 5 s old, which limits the
+// leader's lease to cluster.MaxLeaseTimeout. The lease is 4/5 of the election timeout (leaseTimeout), hence the 5/4.
+const maxElectionTimeout = cluster.MaxLeaseTimeout * 5 / 4
 
 // leaseTimeout returns how long a leader keeps leading without contact to a majority.
 func (c Config) leaseTimeout() time.Duration { return c.ElectionTimeout * 4 / 5 }
 
-// The defaults of Config.
+// The defaults that depend on other settings.
 const (
-	DefaultName          = "node-1"
-	DefaultHTTP          = "127.0.0.1:7400"
-	DefaultMinFree       = 256 << 20
-	DefaultScrubEvery    = time.Hour
-	DefaultEraseWithin   = 7 * 24 * time.Hour
-	DefaultShutdownGrace = 10 * time.Second
-	DefaultDevCountry    = registry.Country("xz")
+	DefaultScrubEvery  = time.Hour
+	DefaultEraseWithin = 7 * 24 * time.Hour
+	DefaultDevCountry  = registry.Country("xz")
 )
 
 // AdminOff is the Config.Admin of a node without admin listener.
@@ -272,36 +220,20 @@ const AdminOff = service.AdminOff
 
 // withDefaults returns c with defaults for all missing values.
 func (c Config) withDefaults() Config {
-	def := func(field *string, value string) {
-		if *field == "" {
-			*field = value
-		}
-	}
+	c = setting.WithDefaults(c)
+	c.Admin = cmp.Or(c.Admin, "unix:"+filepath.Join(c.Data, "admin.sock"))
+	c.NodeAddress = c.OwnAddress()
+	return c
+}
 
-	def(&c.Name, DefaultName)
-	def(&c.HTTP, DefaultHTTP)
-	def(&c.Admin, "unix:"+filepath.Join(c.Data, "admin.sock"))
-
+// OwnAddress returns the address at which other nodes reach this node.
+func (c Config) OwnAddress() string {
 	for _, p := range c.Nodes {
 		if p.Name == c.Name {
-			def(&c.NodeAddress, p.Address)
+			return cmp.Or(c.NodeAddress, p.Address, c.NodeListen)
 		}
 	}
-	def(&c.NodeAddress, c.NodeListen)
-
-	if c.ElectionTimeout == 0 {
-		c.ElectionTimeout = cluster.DefaultHeartbeatTimeout
-	}
-	if c.RemoveDeadAfter == 0 {
-		c.RemoveDeadAfter = -time.Second // never
-	}
-	if c.MinFree == 0 {
-		c.MinFree = DefaultMinFree
-	}
-	if c.ShutdownGrace == 0 {
-		c.ShutdownGrace = DefaultShutdownGrace
-	}
-	return c
+	return cmp.Or(c.NodeAddress, c.NodeListen)
 }
 
 // Validate checks c, with its defaults, as far as possible without looking at the machine. If two settings
@@ -337,29 +269,17 @@ func (c Config) Validate() error {
 	if err := c.validateWithhold(); err != nil {
 		return err
 	}
+
+	if err := setting.Validate(c); err != nil {
+		return invalid("%v", err)
+	}
 	if err := c.validateScrub(); err != nil {
 		return err
 	}
-
-	switch {
-	case c.LogBytes != 0 && c.LogBytes < minLogBytes:
-		return invalid("the setting 'log-bytes' is %d: expected at least %d", c.LogBytes, minLogBytes)
-	case c.ShutdownDelay < 0 || c.ShutdownDelay > time.Hour:
-		return invalid("the setting 'shutdown-delay' is %v: expected 0s to 1h", c.ShutdownDelay)
-	case c.ShutdownGrace < 0:
-		return invalid("the setting 'shutdown-grace' is %v: it must not be negative", c.ShutdownGrace)
-	case c.CacheBytes != 0 && c.CacheBytes < minCacheBytes:
-		return invalid("cache-bytes is %d: expected at least %d", c.CacheBytes, minCacheBytes)
-	case c.ElectionTimeout < minElectionTimeout:
-		return invalid("the setting 'election-timeout' is %v: expected %v to %v",
-			c.ElectionTimeout, minElectionTimeout, maxElectionTimeout)
-	case c.ElectionTimeout > maxElectionTimeout:
+	if c.ElectionTimeout > maxElectionTimeout {
 		return invalid("election-timeout is %v, which is too long, "+
 			"since reads with consistency=bounded must return data at most %v old: expected at most %v",
 			c.ElectionTimeout, cluster.MaxContactAge, maxElectionTimeout)
-	case c.RemoveDeadAfter >= 0 && c.RemoveDeadAfter < minRemoveDeadAfter:
-		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or never (a negative value)",
-			c.RemoveDeadAfter, minRemoveDeadAfter)
 	}
 
 	if err := c.validateNodes(); err != nil {

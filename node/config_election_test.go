@@ -15,6 +15,7 @@ import (
 // ready, because none could be sure that its data are at most 5 s old.
 func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	t.Parallel()
+	const minElectionTimeout = 50 * time.Millisecond
 	configWith := func(d time.Duration) Config {
 		return Config{
 			Data: "d", Name: "n1", NodeListen: "127.0.0.1:7500", Nodes: []peerrpc.Peer{{Name: "n1", Address: "127.0.0.1:7500"}},
@@ -33,7 +34,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 		d    time.Duration
 		want []string
 	}{
-		{minElectionTimeout - 1, []string{"'election-timeout' is 49.999999ms", "50ms to 2.5s"}},
+		{minElectionTimeout - 1, []string{"'election-timeout' is 49.999999ms", "at least 50ms"}},
 		{maxElectionTimeout + 1, []string{"election-timeout is 2.500000001s", "at most 5s old", "expected at most 2.5s"}},
 		{4 * time.Second, []string{"election-timeout is 4s", "at most 5s old", "expected at most 2.5s"}},
 	} {

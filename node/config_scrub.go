@@ -24,14 +24,7 @@ func (c Config) scrubTimes() (shortest, longest, deadline time.Duration) {
 }
 
 func (c Config) validateScrub() error {
-	switch {
-	case c.ScrubEvery < 0:
-		return invalid("the setting 'scrub-every' is %v: it must not be negative", c.ScrubEvery)
-	case c.EraseWithin == 0:
-		return nil
-	case c.EraseWithin < time.Second:
-		return invalid("the setting 'erase-within' is %v: expected at least 1s", c.EraseWithin)
-	case c.EraseWithin/periodsPerDeadline < c.ScrubEvery:
+	if c.EraseWithin != 0 && c.EraseWithin/periodsPerDeadline < c.ScrubEvery {
 		return invalid("the setting 'erase-within' is %v, and 'scrub-every' is %v: erasure takes up to three such periods, "+
 			"so raise erase-within, or leave scrub-every out", c.EraseWithin, c.ScrubEvery)
 	}

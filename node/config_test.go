@@ -22,13 +22,13 @@ func TestConfigValidate(t *testing.T) {
 		{"dev", Config{Dev: true, Country: "xz", RecoveryWindow: time.Second}, nil},
 		{"a real country needs no policy file later", Config{Country: "fr"}, nil},
 		{"http with a port out of range", Config{HTTP: "localhost:99999"}, []string{"http", "99999", "65535"}},
-		{"cache negative", Config{CacheBytes: -5}, []string{"cache-bytes is -5"}},
-		{"cache too small", Config{CacheBytes: 1<<20 - 1}, []string{"cache-bytes is 1048575", "at least 1048576"}},
+		{"cache negative", Config{CacheBytes: -5}, []string{"'cache-bytes' is -5"}},
+		{"cache too small", Config{CacheBytes: 1<<20 - 1}, []string{"'cache-bytes' is 1048575", "at least 1MiB"}},
 		{"small cache", Config{CacheBytes: 1 << 20}, nil},
 		{
 			"remove-dead-after too short",
 			Config{RemoveDeadAfter: 29 * time.Second},
-			[]string{"remove-dead-after is 29s", "at least 30s", "negative"},
+			[]string{"'remove-dead-after' is 29s", "at least 30s", "never"},
 		},
 		{"shortest remove-dead-after", Config{RemoveDeadAfter: 30 * time.Second}, nil},
 		{"remove-dead-after disabled", Config{RemoveDeadAfter: -1}, nil},
@@ -50,7 +50,7 @@ func TestConfigValidate(t *testing.T) {
 		{
 			"election timeout too short",
 			Config{ElectionTimeout: time.Millisecond},
-			[]string{"'election-timeout' is 1ms: expected 50ms to 2.5s"},
+			[]string{"'election-timeout' is 1ms: expected at least 50ms"},
 		},
 		{
 			"wildcard node address",

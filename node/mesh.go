@@ -36,9 +36,8 @@ const flushInterval = 2 * time.Minute
 // alone, or the configuration is only validated, or it is used for Restore or a forced Recover.
 func (c Config) cluster(links peerrpc.Network) cluster.Config {
 	k := cluster.Config{
-		Dir: filepath.Join(c.Data, raftDir), Name: c.Name, MinFree: c.MinFree,
-		HeartbeatTimeout: c.ElectionTimeout, LeaseTimeout: c.leaseTimeout(),
-		RemoveDeadAfter: c.RemoveDeadAfter, TrailingBytes: c.LogBytes, Clock: c.Clock, FlushInterval: flushInterval,
+		Settings: c.ClusterSettings, Dir: filepath.Join(c.Data, raftDir), Name: c.Name,
+		LeaseTimeout: c.leaseTimeout(), Clock: c.Clock, FlushInterval: flushInterval,
 	}
 	k.ScrubEvery, k.RewriteEvery, k.EraseWithin = c.scrubTimes()
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -51,29 +51,18 @@ func (n *Node) profile() peerrpc.Profile {
 	return p
 }
 
-// sharedSettings returns the values in use of the settings that voters usually share. A file counts by its content, since its
-// path may differ. No value is secret.
+// sharedSettings returns the values in use of the settings that voters usually share. The key and the witnesses count by their
+// content. Different roots of one zone are equally good. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
+	settings := setting.Shared(c)
+
+	// These values are computed, or have a form of their own.
 	scrubEvery, _, eraseWithin := c.scrubTimes()
-	settings := map[string]string{
-		"checkpoint-key":      "",
-		"log-host":            c.logHost(),
-		"witnesses":           "",
-		"zone-root":           "",
-		"zone":                outbound.Redact(strings.Join(c.Zone, " ")),
-		"manual-founding":     fmt.Sprint(c.ManualFounding),
-		"election-timeout":    c.ElectionTimeout.String(),
-		"remove-dead-after":   c.RemoveDeadAfter.String(),
-		"scrub-every":         scrubEvery.String(),
-		"erase-within":        eraseWithin.String(),
-		"min-free":            fmt.Sprint(c.MinFree),
-		"log-bytes":           fmt.Sprint(cmp.Or(c.LogBytes, cluster.DefaultTrailingBytes)),
-		"requests-per-second": fmt.Sprint(cmp.Or(c.RequestsPerSecond, api.DefaultRequestsPerSecond)),
-		"creations-per-hour":  fmt.Sprint(cmp.Or(c.CreationsPerHour, api.DefaultCreationsPerHour)),
-		"limit-loopback":      fmt.Sprint(c.LimitLoopback),
-		"trusted-proxies":     strings.Trim(fmt.Sprint(c.TrustedProxies), "[]"),
-	}
+	settings["scrub-every"] = scrubEvery.String()
+	settings["erase-within"] = eraseWithin.String()
+	settings["log-host"] = c.logHost()
+	settings["zone"] = outbound.Redact(strings.Join(c.Zone, " "))
 	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, api.NetworkLimit.String)
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
@@ -82,9 +71,6 @@ func (n *Node) sharedSettings() map[string]string {
 	}
 	if n.logSigner != nil {
 		settings["checkpoint-key"] = string(n.logSigner.Key.Public().Multikey())
-	}
-	if n.zone != nil {
-		settings["zone-root"] = "set" // different roots of one zone are equally good
 	}
 	if n.witnesses != nil {
 		var keys []string

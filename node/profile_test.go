@@ -1,11 +1,13 @@
 package node
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -62,5 +64,52 @@ func TestProfileDifferences(t *testing.T) {
 	}
 	if !slices.Equal(o.Warnings, warnings) || !slices.Equal(o.Notes, notes) {
 		t.Errorf("got the warnings %q and notes %q, want %q and %q", o.Warnings, o.Notes, warnings, notes)
+	}
+}
+
+// Voters compare their shared settings as text, so another form would show as a difference during a rolling upgrade. These are
+// the texts of release 0.20.0. Later settings need no entry.
+func TestSharedSettingsKeepTheirText(t *testing.T) {
+	t.Parallel()
+	defaults := map[string]string{
+		"checkpoint-key": "", "log-host": "", "witnesses": "", "zone-root": "", "zone": "", "manual-founding": "false",
+		"election-timeout": "500ms", "remove-dead-after": "-1s", "scrub-every": "1h0m0s", "erase-within": "168h0m0s",
+		"min-free": "268435456", "log-bytes": "268435456", "requests-per-second": "1000", "creations-per-hour": "100",
+		"limit-loopback": "false", "trusted-proxies": "", "creations-by-network": "", "withhold": "",
+	}
+	first, second := netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("2001:db8::/32")
+
+	for _, tt := range []struct {
+		config Config
+		want   map[string]string
+	}{
+		{Config{}, defaults},
+		{Config{RemoveDeadAfter: -time.Second}, defaults},
+		{Config{Dev: true}, map[string]string{"log-host": TrialLogHost}},
+		{Config{ScrubEvery: 2 * time.Hour}, map[string]string{"erase-within": "168h0m0s (with scrub-every alone)"}},
+		{
+			Config{
+				LogHost: "a.example", Zone: []string{"https://b.example", "/a"}, ZoneRoot: "1.root.json", ManualFounding: true,
+				ElectionTimeout: 1500 * time.Millisecond, RemoveDeadAfter: time.Hour, EraseWithin: time.Hour,
+				MinFree: 1 << 30, LogBytes: 1 << 20, RequestsPerSecond: -1, CreationsPerHour: 2_000_000, LimitLoopback: true,
+				TrustedProxies:     []netip.Prefix{second, first},
+				CreationsByNetwork: []api.NetworkLimit{{Network: second, PerHour: -1}, {Network: first, PerHour: 5}},
+				Withhold:           []wire.Withholding{{ID: "did:b", Reference: "order 2"}, {ID: "did:a", Reference: "1"}},
+			},
+			map[string]string{
+				"log-host": "a.example", "zone": "https://b.example /a", "zone-root": "set", "manual-founding": "true",
+				"election-timeout": "1.5s", "remove-dead-after": "1h0m0s", "scrub-every": "20m0s", "erase-within": "1h0m0s",
+				"min-free": "1073741824", "log-bytes": "1048576", "requests-per-second": "-1", "creations-per-hour": "2000000",
+				"limit-loopback": "true", "trusted-proxies": "2001:db8::/32 10.0.0.0/8",
+				"creations-by-network": "10.0.0.0/8=5 2001:db8::/32=-1", "withhold": "did:a=1 did:b=order 2",
+			},
+		},
+	} {
+		shared := (&Node{config: tt.config.withDefaults()}).sharedSettings()
+		for name, want := range tt.want {
+			if got, ok := shared[name]; !ok || got != want {
+				t.Errorf("%s: got %q (shared: %t), want %q", name, got, ok, want)
+			}
+		}
 	}
 }

@@ -183,10 +183,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 func (n *Node) apiConfig(s *session) api.Config {
 	budgets := n.config.memoryBudgets()
 	return api.Config{
-		CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
-		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
-		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold, Contact: n.config.Contact,
+		Settings: n.config.APISettings, Version: n.version, CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, Unprovable: s.cluster.BehindBackups,
 		Witnesses: func(country registry.Country) *proof.Trust {

@@ -224,8 +224,9 @@ func TestBudgetsTable(t *testing.T) {
 
 		from := limit.SourceOf(netip.MustParseAddr("192.0.2.1"))
 		now := time.Now()
-		if r := f.limits.requests; r.Take(from, 2*DefaultRequestsPerSecond, now) != 0 || r.Take(from, 1, now) == 0 {
-			t.Errorf("the burst of the request limit is not exactly %d", 2*DefaultRequestsPerSecond)
+		burst := 2 * float64(f.config.RequestsPerSecond)
+		if r := f.limits.requests; r.Take(from, burst, now) != 0 || r.Take(from, 1, now) == 0 {
+			t.Errorf("the burst of the request limit is not exactly %v", burst)
 		}
 	})
 }

@@ -206,7 +206,7 @@ func TestWellKnown(t *testing.T) {
 		if want := []string{string(f.accreditation.Public().Multikey())}; !slices.Equal(info.AccreditationKeys, want) {
 			t.Errorf("got the accreditation keys %q, want %q", info.AccreditationKeys, want)
 		}
-		if info.Limits.OperationBytes != wire.MaxOperation || info.Limits.RequestsPerSecond != DefaultRequestsPerSecond {
+		if info.Limits.OperationBytes != wire.MaxOperation || info.Limits.RequestsPerSecond != 1000 {
 			t.Errorf("got the limits %+v, want the defaults", info.Limits)
 		}
 

@@ -73,7 +73,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 			OperationBytes: wire.MaxOperation, StatementBytes: wire.MaxStatement,
 			ResolveIDs: wire.MaxResolve, ResolveBytes: wire.MaxResolveBytes,
 			BatchOperations: wire.MaxBatch, BatchBytes: wire.MaxBatchBytes, Page: wire.MaxPage,
-			RequestsPerSecond: s.config.RequestsPerSecond, CreationsPerHour: s.config.CreationsPerHour,
+			RequestsPerSecond: max(s.config.RequestsPerSecond, 0), CreationsPerHour: max(s.config.CreationsPerHour, 0),
 			StreamsAtATime: wire.MaxStreamsPerAddress, BatchesAtATime: wire.MaxBatchesPerAddress,
 			ResolvesAtATime: wire.MaxResolvesPerAddress,
 		},

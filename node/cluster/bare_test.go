@@ -16,7 +16,7 @@ import (
 // bareRaft starts hashicorp/raft with the same log and the same settings, but without a state.
 func bareRaft(b *testing.B) *raft.Raft {
 	b.Helper()
-	db, err := boltlog.Open(filepath.Join(b.TempDir(), raftlog.FileName), boltlog.Options(2*DefaultTrailingBytes))
+	db, err := boltlog.Open(filepath.Join(b.TempDir(), raftlog.FileName), boltlog.Options(2*defaults.LogBytes))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -283,7 +283,7 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 		}
 		testkit.Eventually(t, "leadership does not go round among nodes whose clocks are all distrusted", func() bool {
 			term := leader.raft.CurrentTerm()
-			time.Sleep(5 * leader.cfg.HeartbeatTimeout)
+			time.Sleep(5 * leader.cfg.ElectionTimeout)
 			return leader.raft.CurrentTerm() <= term+1
 		})
 

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -26,18 +27,15 @@ import (
 
 // The defaults of Config.
 const (
-	DefaultPipeline         = 4
-	DefaultProposeTimeout   = 10 * time.Second
-	DefaultHeartbeatTimeout = 500 * time.Millisecond
-	DefaultLeaseTimeout     = 400 * time.Millisecond
-	DefaultFlushInterval    = 10 * time.Second
-	DefaultFlushBytes       = 16 << 20
-	DefaultTrailingBytes    = 256 << 20
-	DefaultMinFree          = 256 << 20
-	DefaultLogStall         = 10 * time.Second
-	DefaultLeaderWait       = 2 * time.Second
-	DefaultMaxUnsealed      = 8192
-	DefaultCompareEvery     = time.Minute
+	DefaultPipeline       = 4
+	DefaultProposeTimeout = 10 * time.Second
+	DefaultLeaseTimeout   = 400 * time.Millisecond
+	DefaultFlushInterval  = 10 * time.Second
+	DefaultFlushBytes     = 16 << 20
+	DefaultLogStall       = 10 * time.Second
+	DefaultLeaderWait     = 2 * time.Second
+	DefaultMaxUnsealed    = 8192
+	DefaultCompareEvery   = time.Minute
 
 	// MaxContactAge is the greatest age of a node's state at which the node still answers bounded reads.
 	MaxContactAge = registry.MaxStaleness
@@ -63,8 +61,33 @@ type Disk interface {
 	Probe(dir string) error
 }
 
+// Settings are the node's settings for its cluster. Their comments are the manual: see "A new setting" in ARCHITECTURE.md.
+// Only package node enforces their bounds, so that tests can use smaller values.
+type Settings struct {
+	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry, at least 30 s. It is
+	// removed only if at least three voters remain, and does not rejoin by itself. The default is never. Keep that if the voters
+	// span several sites, or one site can end up with a majority.
+	RemoveDeadAfter time.Duration `min:"30s" never:"-1s" setting:"shared" help:"remove a voter that is unreachable this long, if three voters remain (default never)"`
+
+	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are
+	// far apart, set it to ten times the round trip or more. Default 500 ms, at most 2.5 s.
+	ElectionTimeout time.Duration `default:"500ms" min:"50ms" setting:"shared" help:"how long to wait for the leader before starting an election"`
+
+	// MinFree is the free space under Data, in bytes, below which the node refuses writes. Recoveries and statuses
+	// of organisations go on down to half of it, and proofs to about a quarter. The value must cover one second of writes, plus
+	// a flush of the node's memory to disk. Default 256 MiB.
+	MinFree uint64 `default:"256MiB" setting:"size,shared" help:"reject writes when free disk space falls below this, in bytes or as 512MiB"`
+
+	// LogBytes is how many bytes of the Raft log are kept, so that a node can catch up after an outage. A node that
+	// is further behind receives the whole state instead. Until that node has caught up, up to eight
+	// times as much of the log is kept. Default 256 MiB, at least 256 KiB.
+	LogBytes int64 `default:"256MiB" min:"256KiB" setting:"size,shared" help:"Raft log retained for lagging nodes, in bytes or as 256MiB"`
+}
+
 // Config says where a node keeps its Raft log and how it takes part. A zero field means its default.
 type Config struct {
+	Settings
+
 	// Dir holds the Raft log and a few small files. It is created if missing. Nodes must not share it. It
 	// belongs to the state that it was used with: if either is lost, wipe both.
 	Dir string
@@ -84,29 +107,18 @@ type Config struct {
 	// context has no earlier deadline. It bounds ReadIndex too.
 	ProposeTimeout time.Duration
 
-	// HeartbeatTimeout is how long a follower waits for its leader before it stands for election, and how
-	// long an election may take.
-	//
 	// LeaseTimeout is how long a leader leads without hearing from a majority. It is at most
-	// HeartbeatTimeout. Above MaxLeaseTimeout, a node answers bounded reads only if it is the only voter.
+	// ElectionTimeout. Above MaxLeaseTimeout, a node answers bounded reads only if it is the only voter.
 	// When the only voter starts, it waits for neither timeout.
-	HeartbeatTimeout, LeaseTimeout time.Duration
+	LeaseTimeout time.Duration
 
 	// FlushInterval and FlushBytes (of applied log) bound what is replayed after a crash. The state keeps no
 	// log of its own, so entries that it had not flushed are applied again.
 	FlushInterval time.Duration
 	FlushBytes    int64
 
-	// TrailingBytes bounds the size of the log. Old entries are kept for followers that fall behind. From
-	// when a snapshot is sent to a follower until that has caught up, the bound is eight times as high.
-	TrailingBytes int64
-
-	// MinFree is how many bytes must be free on Dir's file system before a client's write is proposed. This
-	// leaves room to flush what was accepted. Recoveries and statuses need half as much, and seals about a quarter.
-	MinFree uint64
-
 	// ScrubEvery turns on the periodic removal of erased data from the files. It is the shortest time between two passes over
-	// the state's tables. Younger Raft entries stay in the log, within TrailingBytes. 0: only Cluster.Scrub removes such data.
+	// the state's tables. Younger Raft entries stay in the log, within LogBytes. 0: only Cluster.Scrub removes such data.
 	ScrubEvery time.Duration
 
 	// EraseWithin is the time by which that removal is complete. It is at least three times ScrubEvery, which is its default.
@@ -122,16 +134,16 @@ type Config struct {
 	LogStall time.Duration
 
 	// TransferStall is how long Raft may refuse writes because of a leadership transfer that does not end.
-	// After that, the node stops, because only a restart helps. Default: six times HeartbeatTimeout. Raft
-	// itself gives a transfer one HeartbeatTimeout.
+	// After that, the node stops, because only a restart helps. Default: six times ElectionTimeout. Raft
+	// itself gives a transfer one ElectionTimeout.
 	TransferStall time.Duration
 
 	// ReportWait is how long a voter may be out of contact with a majority before it counts as unable
-	// to lead. Default: ten times HeartbeatTimeout, and long enough for ten reports.
+	// to lead. Default: ten times ElectionTimeout, and long enough for ten reports.
 	ReportWait time.Duration
 
 	// FoundingWait is how long a node that could found a cluster waits for a hello from an existing one.
-	// Default: five times HeartbeatTimeout, and at least 2.5 s. That covers several rounds of hellos, and
+	// Default: five times ElectionTimeout, and at least 2.5 s. That covers several rounds of hellos, and
 	// a second attempt to connect.
 	FoundingWait time.Duration
 
@@ -176,10 +188,6 @@ type Config struct {
 
 	// Replica says that this node never votes. It serves reads.
 	Replica bool
-
-	// RemoveDeadAfter is how long a voter may be silent before it is removed from the cluster, provided that
-	// at least three voters remain. 0 or negative: never.
-	RemoveDeadAfter time.Duration
 
 	// CompareEvery is how often a leader compares the states of all members.
 	CompareEvery time.Duration
@@ -230,23 +238,21 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
+	c.Settings = setting.WithDefaults(c.Settings)
 	setDefault(&c.Pipeline, DefaultPipeline)
 	setDefault(&c.BatchCommands, state.MaxCommands)
 	setDefault(&c.BatchBytes, state.MaxBatchBytes)
 	setDefault(&c.ProposeTimeout, DefaultProposeTimeout)
 	setDefault(&c.LeaderWait, DefaultLeaderWait)
 
-	// The defaults of the other timeouts depend on HeartbeatTimeout.
-	setDefault(&c.HeartbeatTimeout, DefaultHeartbeatTimeout)
-	setDefault(&c.LeaseTimeout, min(DefaultLeaseTimeout, c.HeartbeatTimeout))
-	setDefault(&c.TransferStall, 6*c.HeartbeatTimeout)
-	setDefault(&c.ReportWait, max(10*c.HeartbeatTimeout, 10*report.Interval))
-	setDefault(&c.FoundingWait, max(5*c.HeartbeatTimeout, 5*DefaultHeartbeatTimeout))
+	// The defaults of the other timeouts depend on ElectionTimeout.
+	setDefault(&c.LeaseTimeout, min(DefaultLeaseTimeout, c.ElectionTimeout))
+	setDefault(&c.TransferStall, 6*c.ElectionTimeout)
+	setDefault(&c.ReportWait, max(10*c.ElectionTimeout, 10*report.Interval))
+	setDefault(&c.FoundingWait, max(5*c.ElectionTimeout, 2500*time.Millisecond))
 
 	setDefault(&c.FlushInterval, DefaultFlushInterval)
 	setDefault(&c.FlushBytes, DefaultFlushBytes)
-	setDefault(&c.TrailingBytes, DefaultTrailingBytes)
-	setDefault(&c.MinFree, DefaultMinFree)
 	setDefault(&c.LogStall, DefaultLogStall)
 	setDefault(&c.EraseWithin, 3*c.ScrubEvery)
 	setDefault(&c.RewriteEvery, c.EraseWithin/3)
@@ -270,7 +276,7 @@ func (c Config) withDefaults() Config {
 
 	if c.OpenLog == nil {
 		c.OpenLog = func(path string) (raftlog.File, error) {
-			mappedBytes := 2 * c.TrailingBytes // large enough that Bolt rarely has to remap the file
+			mappedBytes := 2 * c.LogBytes // large enough that Bolt rarely has to remap the file
 			return boltlog.Open(path, boltlog.Options(mappedBytes))
 		}
 	}
@@ -290,7 +296,7 @@ func (c Config) withDefaults() Config {
 func (c Config) beginConfig() startup.Config {
 	return startup.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
-		HeartbeatTimeout: c.HeartbeatTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
+		HeartbeatTimeout: c.ElectionTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
 		FoundingRequested: c.FoundingRequested,
 		OnWait:            c.OnWait, OpenLog: c.OpenLog,
 	}
@@ -319,15 +325,15 @@ func (c Config) Validate() error {
 		return fmt.Errorf("cluster: BatchCommands is %d: expected 1 to %d", c.BatchCommands, state.MaxCommands)
 	case c.BatchBytes < minBatchBytes || c.BatchBytes > state.MaxBatchBytes:
 		return fmt.Errorf("cluster: BatchBytes is %d: expected %d to %d", c.BatchBytes, minBatchBytes, state.MaxBatchBytes)
-	case c.LeaseTimeout > c.HeartbeatTimeout:
-		return fmt.Errorf("cluster: LeaseTimeout %s is longer than HeartbeatTimeout %s", c.LeaseTimeout, c.HeartbeatTimeout)
+	case c.LeaseTimeout > c.ElectionTimeout:
+		return fmt.Errorf("cluster: LeaseTimeout %s is longer than ElectionTimeout %s", c.LeaseTimeout, c.ElectionTimeout)
 	case c.LeaseTimeout < 5*time.Millisecond:
 		return fmt.Errorf("cluster: LeaseTimeout %s: expected at least 5ms", c.LeaseTimeout)
 	case c.Net == nil && len(c.Nodes) > 0:
 		return fmt.Errorf("cluster: Nodes is set without Net, which is needed to reach them")
 	case c.Net == nil && c.Replica:
 		return fmt.Errorf("cluster: Config.Net is not set, but a replica needs it to reach the voters")
-	case min(c.FlushBytes, c.TrailingBytes) < 0, min(c.FlushInterval, c.ProposeTimeout, c.LogStall, c.CompareEvery) < 0:
+	case min(c.FlushBytes, c.LogBytes) < 0, min(c.FlushInterval, c.ProposeTimeout, c.LogStall, c.CompareEvery) < 0:
 		return fmt.Errorf("cluster: durations and sizes must not be negative")
 	case c.ScrubEvery < 0 || c.RewriteEvery < c.ScrubEvery || c.RewriteEvery > c.EraseWithin/3:
 		return fmt.Errorf("cluster: expected 0 <= ScrubEvery (%s) <= RewriteEvery (%s) <= a third of EraseWithin (%s)",

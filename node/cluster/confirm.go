@@ -82,7 +82,7 @@ func (r *reads) otherVoters() (others []string, needed int) {
 }
 
 // termQueryTimeout is how long one voter may take to answer.
-func (r *reads) termQueryTimeout() time.Duration { return 2 * r.cfg.HeartbeatTimeout }
+func (r *reads) termQueryTimeout() time.Duration { return 2 * r.cfg.ElectionTimeout }
 
 // queryTerm asks one voter for its current term. It returns 0 if the voter does not answer.
 //

@@ -94,11 +94,11 @@ func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []
 
 // configure makes elections quick, so that many fit between the faults.
 func (sim *simulation) configure(_ string, c *Config) {
-	c.HeartbeatTimeout = 100 * time.Millisecond
+	c.ElectionTimeout = 100 * time.Millisecond
 	c.ProposeTimeout = 1500 * time.Millisecond
 	c.LeaderWait = 200 * time.Millisecond
 	c.FlushInterval = time.Second
-	c.TrailingBytes = 128 << 10
+	c.LogBytes = 128 << 10
 	c.RemoveDeadAfter = -1
 	c.FoundingWait = 0
 	if sim.bug.change != nil {

@@ -130,7 +130,7 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 
 			n := start(t, dir, func(c *Config) {
 				onRealDisk(c)
-				c.HeartbeatTimeout = 100 * time.Millisecond
+				c.ElectionTimeout = 100 * time.Millisecond
 				c.ProposeTimeout = 5 * time.Second
 			})
 

@@ -118,7 +118,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		maxGap := 2 * l.cfg.HeartbeatTimeout // a longer gap between two rounds is a process pause, and counts only in part
+		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap between two rounds is a process pause, and counts only in part
 		if waited.Lap(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}
@@ -139,7 +139,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 // status reports. A member without such a report is asked directly: a founding member that missed the first election does not run
 // Raft yet, and so sends no reports.
 func (l *leadership) allSupportMaxClusterVersion() bool {
-	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.HeartbeatTimeout)
+	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.ElectionTimeout)
 	defer cancel()
 
 	reports := l.reports.All()

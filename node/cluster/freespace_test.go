@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// defaults are the settings of a node that sets none.
+var defaults = Config{}.withDefaults().Settings
+
 // Below its reserve a node refuses writes, and answers reads.
 func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -66,13 +69,13 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
-			disk := newSizedDisk(2 * DefaultMinFree)
+			disk := newSizedDisk(2 * defaults.MinFree)
 
 			// The fleet has the seed 1 and no witnesses.
 			f := startFaultyFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
 			// setFree sets the free space to a percentage of the reserve.
 			setFree := func(percent uint64) {
-				free := DefaultMinFree * percent / 100
+				free := defaults.MinFree * percent / 100
 				disk.free.Store(free)
 				testkit.Eventually(t, "the leader measures the disk", func() bool { return f.leader().Status().Free == free })
 			}

@@ -32,7 +32,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		longTimeouts(name, c)
 		if name == "n1" { // leads for long enough to write several entries alone
-			c.HeartbeatTimeout = 3 * time.Second
+			c.ElectionTimeout = 3 * time.Second
 			c.LeaseTimeout = 3 * time.Second
 		}
 		if guardOff {

@@ -121,7 +121,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 
 		// With two nodes, every write needs both.
 		f := startClusterOn(t, 2, network, inMemory, func(_ string, c *Config) {
-			c.HeartbeatTimeout = time.Second
+			c.ElectionTimeout = time.Second
 			c.LeaseTimeout = time.Second
 		})
 		t.Cleanup(network.closePipelines)

@@ -40,7 +40,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	f = startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		change(name, c)
 		if name == "n1" {
-			c.HeartbeatTimeout = 10 * time.Second
+			c.ElectionTimeout = 10 * time.Second
 			c.LeaseTimeout = 10 * time.Second
 		}
 	})

@@ -47,7 +47,7 @@ func child(dir string) error {
 		onRealDisk(c)
 		c.FlushInterval = time.Millisecond
 		c.FlushBytes = 1
-		c.TrailingBytes = 512 << 10
+		c.LogBytes = 512 << 10
 	})
 	if err != nil {
 		return err

@@ -65,7 +65,7 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
-		f := startCluster(t, 1, func(_ string, c *Config) { c.TrailingBytes, c.FlushInterval = limit, time.Millisecond })
+		f := startCluster(t, 1, func(_ string, c *Config) { c.LogBytes, c.FlushInterval = limit, time.Millisecond })
 		n := f.waitSettled()
 		_, snapshot, err := n.machine.Snapshots().Open("for another node")
 		if err != nil {

@@ -108,7 +108,7 @@ func (c *Cluster) buildHealth() {
 	c.recentMembers = new(transport.RecentMembers)
 	c.replication = &transport.Replication{
 		Name:            c.cfg.Name,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		ElectionTimeout: c.cfg.ElectionTimeout,
 		StallTimeout:    c.cfg.LogStall,
 		Raft:            c.raft,
 	}
@@ -146,7 +146,7 @@ func (c *Cluster) buildHealth() {
 // buildHandover builds the parts that decide whether this node leads, and who leads next.
 func (c *Cluster) buildHandover() {
 	c.transferWatch = &handover.TransferWatch{
-		Interval: c.cfg.HeartbeatTimeout,
+		Interval: c.cfg.ElectionTimeout,
 		Timeout:  c.cfg.TransferStall,
 		Life:     c.life,
 		Raft:     c.raft,
@@ -166,7 +166,7 @@ func (c *Cluster) buildHandover() {
 
 	c.handover = &handover.Coordinator{
 		Name:            c.cfg.Name,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		ElectionTimeout: c.cfg.ElectionTimeout,
 		CatchUpTimeout:  c.cfg.LeaderWait,
 		Life:            c.life,
 		Raft:            c.raft,
@@ -192,7 +192,7 @@ func (c *Cluster) buildHandover() {
 	}
 	c.candidacy = &handover.Candidacy{
 		Name:            c.cfg.Name,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		ElectionTimeout: c.cfg.ElectionTimeout,
 		Raft:            c.raft,
 		Health:          c.health,
 		Contacts:        c.health.Contacts,
@@ -277,7 +277,7 @@ func (c *Cluster) membershipSettings() membership.Settings {
 	return membership.Settings{
 		Name:            c.cfg.Name,
 		Configured:      c.cfg.Nodes,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		ElectionTimeout: c.cfg.ElectionTimeout,
 		ProposeTimeout:  c.cfg.ProposeTimeout,
 		Event:           c.cfg.event,
 	}
@@ -310,7 +310,7 @@ func (c *Cluster) buildMembership() {
 
 func (c *Cluster) buildMaintenance() {
 	c.compactor = &maintenance.Compactor{
-		MaxLogBytes: c.cfg.TrailingBytes,
+		MaxLogBytes: c.cfg.LogBytes,
 		MinFree:     c.cfg.MinFree,
 		MeasureFree: c.health.Storage.Space.Measure,
 		Event:       c.cfg.event,
@@ -449,7 +449,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 
 	return transport.NewFilter(transport.FilterConfig{
 		Name:            c.cfg.Name,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		ElectionTimeout: c.cfg.ElectionTimeout,
 		Event:           c.cfg.event,
 		Life:            c.life,
 		Raft:            c.raft,

@@ -143,7 +143,7 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			c.HeartbeatTimeout = MaxLeaseTimeout
+			c.ElectionTimeout = MaxLeaseTimeout
 			c.LeaseTimeout = MaxLeaseTimeout
 		})
 		f.waitSettled()
@@ -155,7 +155,7 @@ func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const lease = 2 * time.Second
-		f := startCluster(t, 3, func(_ string, c *Config) { c.HeartbeatTimeout, c.LeaseTimeout = lease, lease })
+		f := startCluster(t, 3, func(_ string, c *Config) { c.ElectionTimeout, c.LeaseTimeout = lease, lease })
 		name := f.followers(f.waitSettled())[0]
 		f.server(name).halt()
 		f.server(name).start()

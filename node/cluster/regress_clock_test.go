@@ -33,7 +33,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 			c.Clock = clocks[name]
 			// Neither the end of the node nor an election by chance may hide what this test is about.
 			c.TransferStall = time.Hour
-			c.HeartbeatTimeout = time.Second
+			c.ElectionTimeout = time.Second
 			c.LeaseTimeout = time.Second
 		})
 
@@ -119,7 +119,7 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.TransferStall = time.Hour
 			c.LeaderWait = 50 * time.Millisecond
-			c.HeartbeatTimeout = time.Second
+			c.ElectionTimeout = time.Second
 			c.LeaseTimeout = time.Second
 			if name == "n1" {
 				c.Clock = &machine

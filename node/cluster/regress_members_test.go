@@ -58,7 +58,7 @@ func (f *fleet) waitAllUp() *node {
 // longTimeouts allows the log of a node to hang for a long time, and gives a leader that is cut off a second.
 func longTimeouts(_ string, c *Config) {
 	c.LogStall = 10 * time.Minute
-	c.HeartbeatTimeout = time.Second
+	c.ElectionTimeout = time.Second
 	c.LeaseTimeout = time.Second
 }
 

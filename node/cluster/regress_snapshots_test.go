@@ -230,7 +230,7 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 				n := receiver.node()
 				return n == nil || !n.machine.AwaitsSender()
 			})
-			if took, limit := time.Since(isolated), 8*DefaultHeartbeatTimeout; took > limit {
+			if took, limit := time.Since(isolated), 8*defaults.ElectionTimeout; took > limit {
 				t.Errorf("the receiver could not vote for %v, want at most %v", took, limit)
 			}
 

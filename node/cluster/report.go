@@ -43,7 +43,7 @@ func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTi
 
 // reportToLeader sends this node's report, and renews its freshness from the reply.
 func (f *follower) reportToLeader(ctx context.Context, leader string) {
-	ctx, cancel := context.WithTimeout(ctx, f.cfg.HeartbeatTimeout)
+	ctx, cancel := context.WithTimeout(ctx, f.cfg.ElectionTimeout)
 	defer cancel()
 
 	sent := f.clocks.Instant()

@@ -172,11 +172,11 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	})
 }
 
-// A log that exceeds TrailingBytes loses its oldest entries, but not all of them.
+// A log that exceeds LogBytes loses its oldest entries, but not all of them.
 func TestLogIsTrimmedByBytes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
-		n := start(t, t.TempDir(), func(c *Config) { c.TrailingBytes = limit })
+		n := start(t, t.TempDir(), func(c *Config) { c.LogBytes = limit })
 		for n.data.Log.Bytes() <= limit {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
@@ -195,7 +195,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) {
-			c.TrailingBytes = limit
+			c.LogBytes = limit
 			c.FlushInterval = time.Hour
 		})
 
@@ -427,7 +427,7 @@ func TestConfigIsValidated(t *testing.T) {
 		{Dir: "x", Name: "a", BatchCommands: 1 << 20}, // too many
 		{Dir: "x", Name: "a", BatchBytes: 1},          // too few
 		// The lease must not be longer than the heartbeat timeout.
-		{Dir: "x", Name: "a", HeartbeatTimeout: 100 * time.Millisecond, LeaseTimeout: 200 * time.Millisecond},
+		{Dir: "x", Name: "a", ElectionTimeout: 100 * time.Millisecond, LeaseTimeout: 200 * time.Millisecond},
 		{Dir: "x", Name: "a", FlushBytes: -1},
 	} {
 		if err := c.Validate(); err == nil {

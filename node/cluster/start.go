@@ -60,8 +60,8 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	c.NoLegacyTelemetry = true
 	c.ShutdownOnRemove = false // a removed node keeps running, to say that it was removed
 
-	c.HeartbeatTimeout = cfg.HeartbeatTimeout
-	c.ElectionTimeout = cfg.HeartbeatTimeout
+	c.HeartbeatTimeout = cfg.ElectionTimeout
+	c.ElectionTimeout = cfg.ElectionTimeout
 	c.LeaderLeaseTimeout = cfg.LeaseTimeout
 
 	c.MaxAppendEntries = maxAppendEntries

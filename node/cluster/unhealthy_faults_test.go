@@ -79,7 +79,7 @@ func (h *host) hangIf(f *lastingFault) {
 func (h *host) configure(c *Config) {
 	c.Disk = h
 	c.Clock = &h.clock
-	c.MinFree = DefaultMinFree
+	c.MinFree = defaults.MinFree
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		if h.has(diskReadOnly) {
 			return nil, syscall.EROFS
@@ -100,11 +100,11 @@ func (h *host) configure(c *Config) {
 func (h *host) Free(string) (uint64, error) {
 	switch h.fault.Load() {
 	case diskLow:
-		return DefaultMinFree / 2, nil
+		return defaults.MinFree / 2, nil
 	case diskFull:
 		return 0, nil
 	}
-	return 2 * DefaultMinFree, nil
+	return 2 * defaults.MinFree, nil
 }
 
 func (h *host) Probe(string) error {

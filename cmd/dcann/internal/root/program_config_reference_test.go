@@ -8,16 +8,18 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/node"
 )
 
 //go:generate go test . -run TestConfigReference -update-reference
@@ -26,7 +28,7 @@ import (
 // node.Config, from which it is generated. It also checks that each field of node.Config has a flag.
 func TestConfigReference(t *testing.T) {
 	t.Parallel()
-	docs, err := fieldDocs(filepath.Join("..", "..", "..", "..", "node", "config.go"))
+	docs, err := fieldDocs(reflect.TypeFor[node.Config]())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,60 +55,61 @@ type fieldDoc struct {
 	text   string
 }
 
-// fieldDocs returns the comments of the exported fields of the type Config in a source file.
-func fieldDocs(path string) ([]fieldDoc, error) {
+// fieldDocs returns the comments of the fields of a struct that is declared in its package's config.go. It follows embedded
+// structs, except node.Parts.
+func fieldDocs(t reflect.Type) ([]fieldDoc, error) {
+	path := filepath.Join("..", "..", "..", "..", strings.TrimPrefix(t.PkgPath(), "github.com/dcann/dcann/"), "config.go")
 	f, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
 	if err != nil {
 		return nil, err
 	}
 
-	var docs []fieldDoc
-	ast.Inspect(f, func(n ast.Node) bool {
-		spec, ok := n.(*ast.TypeSpec)
-		if !ok || spec.Name.Name != "Config" {
-			return true
+	var fields []*ast.Field
+	for n := range ast.Preorder(f) {
+		if spec, ok := n.(*ast.TypeSpec); ok && spec.Name.Name == t.Name() {
+			fields = spec.Type.(*ast.StructType).Fields.List
 		}
-		for _, field := range spec.Type.(*ast.StructType).Fields.List {
-			var names []string
-			for _, name := range field.Names {
-				if name.IsExported() {
-					names = append(names, name.Name)
-				}
-			}
-			switch {
-			case len(names) == 0:
-			case field.Doc == nil && len(docs) > 0: // the comment above is for both
-				docs[len(docs)-1].fields = append(docs[len(docs)-1].fields, names...)
-			default:
-				docs = append(docs, fieldDoc{names, field.Doc.Text()})
-			}
-		}
-		return false
-	})
+	}
+	if len(fields) != t.NumField() {
+		return nil, fmt.Errorf("%s: expected the type %s here, with one field on each line", path, t)
+	}
 
-	if len(docs) < 10 {
-		return nil, fmt.Errorf("%s: %d commented fields of Config: expected more", path, len(docs))
+	var docs []fieldDoc
+	for i, field := range fields {
+		switch declared := t.Field(i); {
+		case declared.Type == reflect.TypeFor[node.Parts]():
+		case declared.Anonymous:
+			embedded, err := fieldDocs(declared.Type)
+			if err != nil {
+				return nil, err
+			}
+			docs = append(docs, embedded...)
+		case !wellTagged.MatchString(string(declared.Tag)):
+			return nil, fmt.Errorf("%s.%s has missing or unknown tags: see \"A new setting\" in ARCHITECTURE.md", t, declared.Name)
+		case field.Doc != nil:
+			docs = append(docs, fieldDoc{[]string{declared.Name}, field.Doc.Text()})
+		case len(docs) > 0 && strings.Contains(docs[len(docs)-1].text, declared.Name): // the comment above is for both
+			docs[len(docs)-1].fields = append(docs[len(docs)-1].fields, declared.Name)
+		default:
+			return nil, fmt.Errorf("%s.%s needs a comment, which becomes its section of the manual", t, declared.Name)
+		}
 	}
 	return docs, nil
 }
 
-// flagOf returns the name of the flag for a field of node.Config: tls-cert for TLSCert.
-func flagOf(field string) string {
-	if field == "Nodes" {
-		return "node" // the flag is given once per node
-	}
+// wellTagged matches the tags of a setting if none is misspelt.
+var wellTagged = regexp.MustCompile(
+	`^( ?((flag|default|min|max|never|arg|help):"[^"]+"|setting:"(,?(path|size|rate|commas|shared|own))+"))+$`)
 
-	var b strings.Builder
-	letters := []rune(field)
-	for i, r := range letters {
-		afterLower := i > 0 && unicode.IsLower(letters[i-1])
-		beforeLower := i > 0 && i+1 < len(letters) && unicode.IsLower(letters[i+1])
-		if unicode.IsUpper(r) && (afterLower || beforeLower) {
-			b.WriteByte('-')
+// flagOf returns the name of the flag for a field of node.Config, or "" if the field is hidden by another of its name.
+func flagOf(name string) string {
+	config := reflect.ValueOf(new(node.Config))
+	for _, f := range setting.Fields(config.Interface()) {
+		if field := config.Elem().FieldByName(name); field.IsValid() && field.Addr().Equal(f.Value.Addr()) {
+			return f.Name
 		}
-		b.WriteRune(unicode.ToLower(r))
 	}
-	return b.String()
+	return ""
 }
 
 // generatedBelow ends the part of docs/reference/configuration.md that is written by hand.
@@ -131,13 +134,15 @@ func configReference(docs []fieldDoc) ([]byte, error) {
 		}))
 	}
 
+	seen := map[string]bool{}
 	for _, d := range docs {
 		var list []*pflag.Flag
 		for _, field := range d.fields {
 			f := flags.Lookup(flagOf(field))
-			if f == nil {
-				return nil, fmt.Errorf("node.Config.%s has no flag --%s of dcann serve", field, flagOf(field))
+			if f == nil || seen[field] {
+				return nil, fmt.Errorf("node.Config.%s has no flag of dcann serve: does another field have its name?", field)
 			}
+			seen[field] = true
 			list = append(list, f)
 		}
 		write(list, d.text)

@@ -20,6 +20,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
 )
 
@@ -79,7 +80,7 @@ func (d *demo) run(ctx context.Context, http string) error {
 	}
 
 	if http == "" {
-		http = freeOr(node.DefaultHTTP)
+		http = freeOr(setting.WithDefaults(node.Config{}).HTTP)
 	}
 	tell := d.runGrants
 	if d.full {

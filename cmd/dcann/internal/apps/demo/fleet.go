@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
@@ -124,7 +125,7 @@ func start(ctx context.Context, nodes ...*process) error {
 func (c *fleet) stop() {
 	var work sync.WaitGroup
 	for _, n := range slices.Concat(c.nodes, c.others) {
-		work.Go(func() { n.signal(syscall.SIGTERM, 2*node.DefaultShutdownGrace) })
+		work.Go(func() { n.signal(syscall.SIGTERM, 2*setting.WithDefaults(node.Config{}).ShutdownGrace) })
 	}
 	work.Wait()
 }

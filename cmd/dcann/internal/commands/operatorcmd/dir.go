@@ -207,7 +207,7 @@ func openClusterDir(a *program.Session, dir string) (clusterDir, []member, error
 		if err != nil {
 			return d, nil, err
 		}
-		planned := plannedNode{Name: c.Name, Address: nodeconfig.OwnAddress(c), HTTP: c.HTTP, Replica: c.Replica}
+		planned := plannedNode{Name: c.Name, Address: c.OwnAddress(), HTTP: c.HTTP, Replica: c.Replica}
 		members = append(members, member{plannedNode: planned, file: file, config: c})
 	}
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {

@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/proof"
@@ -34,7 +36,7 @@ const nodeMark = "{node}"
 // extrasHeading stands above the extras in a node.yaml.
 const extrasHeading = "# Further settings: dcann serve --help explains them."
 
-// extraFiles are the names of the copies in a node's directory, by their setting.
+// extraFiles are the names of the copies in a node's directory, by their setting. Any other is named like its setting.
 var extraFiles = map[string]string{"tls-cert": "tls-cert.pem", "tls-key": "tls-key.pem", "zone-root": "zone-root.json",
 	"witnesses": "witnesses.txt", "ca": "other-ca.pem"}
 
@@ -87,8 +89,8 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 		}
 	}
 
-	for _, setting := range e.settings {
-		name, value, ok := splitSetting(setting)
+	for _, text := range e.settings {
+		name, value, ok := splitSetting(text)
 		if !ok || !settingName.MatchString(name) {
 			return program.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
@@ -101,8 +103,8 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 }
 
 // splitSetting splits a value of --set.
-func splitSetting(setting string) (name, value string, ok bool) {
-	name, value, ok = strings.Cut(setting, "=")
+func splitSetting(text string) (name, value string, ok bool) {
+	name, value, ok = strings.Cut(text, "=")
 	return strings.TrimLeft(strings.TrimSpace(name), "-"), strings.TrimSpace(value), ok
 }
 
@@ -131,11 +133,6 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// ownSettings are the settings that an added node does not copy as they stand: they are specific to a node, or the generator
-// writes them itself.
-var ownSettings = strings.Fields(`name data admin http listen ready-file replica tls-cert tls-key dev recovery-window
-	node-listen node-address node-cert node-key node-ca node country policy checkpoint-key log-host`)
-
 // inherit takes the members' shared settings, and a certificate that they share, for a node that is added. The first member
 // that has a setting decides.
 func (x *extras) inherit(a *program.Session, members []member) {
@@ -143,17 +140,20 @@ func (x *extras) inherit(a *program.Session, members []member) {
 	sources := map[string]source{}
 	for _, m := range members {
 		settings, _ := process.SettingsIn(m.file) // it was just read
-		files := map[string]string{"zone-root": m.config.ZoneRoot, "witnesses": m.config.Witnesses, "ca": m.config.CA}
+		fields := map[string]setting.Field{}
+		for _, field := range setting.Fields(m.config) {
+			fields[field.Name] = field
+		}
 
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
 			first, isTaken := sources[name]
 			switch {
-			case slices.Contains(ownSettings, name):
+			case fields[name].Is("own"), name == "listen", name == "ready-file":
 			case isTaken && first.value != settings[name]:
 				a.Say("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
 			case isTaken:
-			case files[name] != "":
-				x.take(m, name, files[name])
+			case fields[name].Is("path"):
+				x.take(m, name, fields[name].Value.String())
 			default:
 				x.settings[name] = settings[name]
 			}
@@ -221,8 +221,8 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 
 	for name, text := range copies {
 		if _, set := settings[name]; !set {
-			settings[name] = extraFiles[name]
-			files[extraFiles[name]] = text
+			settings[name] = cmp.Or(extraFiles[name], name)
+			files[settings[name]] = text
 		}
 	}
 	return settings, files, nil

@@ -213,7 +213,7 @@ func withVoters(path string, voters []peerrpc.Peer, cluster wire.Overview) (text
 	// A node that leaves the list may have had its own address only there.
 	var lines []string
 	listed := slices.ContainsFunc(voters, func(p peerrpc.Peer) bool { return p.Name == before.Name })
-	if own := nodeconfig.OwnAddress(before); !listed && before.NodeAddress == "" && own != before.NodeListen {
+	if own := before.OwnAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
 		lines = append(lines, fmt.Sprintf("node-address: %q", own))
 	}
 	lines = append(lines, "node:")

@@ -5,28 +5,9 @@ import (
 	"net"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/peerrpc"
 )
-
-// addCluster adds the flags of a node in a cluster.
-func (s *Settings) addCluster(f *pflag.FlagSet) {
-	c := &s.Config
-	f.StringVar(&c.NodeListen, "node-listen", "", "listen address for peers (mutual TLS), host:port; without it, the node runs standalone")
-	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where other nodes reach this node (default its own entry in --node, else --node-listen)")
-	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; repeat for each, identically on all nodes; later, list the current voters")
-	f.BoolVar(&c.ManualFounding, "manual-founding", false, "in a test country too, make an empty node wait for dcann cluster found")
-	f.StringVar(&c.NodeCert, "node-cert", "", "PEM certificate for peer connections, with the node's name as its DNS name; reloaded when it changes")
-	f.StringVar(&c.NodeKey, "node-key", "", "PEM private key for --node-cert, mode 0600")
-	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the CA that issues all node certificates; reloaded when they change")
-	f.BoolVar(&c.Replica, "replica", false, "run as a read replica, which has all data and serves reads, but never votes")
-	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0,
-		"remove a voter that is unreachable this long, if three voters remain (default never)")
-	f.DurationVar(&c.ElectionTimeout, "election-timeout", 0, "how long to wait for the leader before starting an election (default 500ms)")
-}
 
 // ParsePeer reads NAME=HOST:PORT.
 func ParsePeer(text string) (peerrpc.Peer, error) {
@@ -66,17 +47,4 @@ func CheckAddress(address string) error {
 			"set 'node-address' to an address at which other nodes reach this one", address)
 	}
 	return nil
-}
-
-// OwnAddress returns the address at which other nodes reach the node of this configuration.
-func OwnAddress(c node.Config) string {
-	if c.NodeAddress != "" {
-		return c.NodeAddress
-	}
-	for _, p := range c.Nodes {
-		if p.Name == c.Name {
-			return p.Address
-		}
-	}
-	return c.NodeListen
 }

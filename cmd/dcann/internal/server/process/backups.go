@@ -69,7 +69,7 @@ func HasOnlyBackupSettings(path string) bool {
 	return err == nil
 }
 
-func readBackupValues(path string) (map[string]setting, error) {
+func readBackupValues(path string) (map[string]fileValue, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, program.Usagef("--config: %w", err)
@@ -77,7 +77,7 @@ func readBackupValues(path string) (map[string]setting, error) {
 	defer file.Close()
 
 	values, err := readConfig(file, path)
-	maps.DeleteFunc(values, func(name string, _ setting) bool { return !strings.HasPrefix(name, "backup") })
+	maps.DeleteFunc(values, func(name string, _ fileValue) bool { return !strings.HasPrefix(name, "backup") })
 	return values, err
 }
 

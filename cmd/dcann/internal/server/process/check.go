@@ -93,7 +93,7 @@ func sameFile(a, b string) bool {
 // fitOf rates how well a file fits a kind. What counts most is how many of the settings it has, and then Kind.Needs.
 // The last is whether it has a setting under the usual name, with the short variable: a file with "http" is rather a
 // node's than a resolver's.
-func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]setting) (fit int) {
+func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {
 		case f == nil:
@@ -109,7 +109,7 @@ func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]setting) (fit int)
 	return fit
 }
 
-func readFile(path string) (map[string]setting, error) {
+func readFile(path string) (map[string]fileValue, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

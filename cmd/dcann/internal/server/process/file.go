@@ -96,7 +96,7 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	return setAll(flags, values, path)
 }
 
-func setAll(flags *pflag.FlagSet, values map[string]setting, path string) error {
+func setAll(flags *pflag.FlagSet, values map[string]fileValue, path string) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		f := lookUp(flags, name)
 		value := values[name].text

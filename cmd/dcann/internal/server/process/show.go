@@ -17,7 +17,7 @@ type Setting struct {
 }
 
 // inForce lists the settings that have a value, once Configure has read env and the file with these values.
-func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]setting) (all []Setting) {
+func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []Setting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {
 		inFile[lookUp(flags, name)] = true

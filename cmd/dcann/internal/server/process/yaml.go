@@ -16,8 +16,8 @@ import (
 // maxConfigFile is the largest size of a configuration file, in bytes.
 const maxConfigFile = 1 << 20
 
-// setting is a value in a configuration file.
-type setting struct {
+// fileValue is a value in a configuration file.
+type fileValue struct {
 	text string
 	line int
 	tree *yaml.Node // if the value has a mapping in it
@@ -33,7 +33,7 @@ var (
 )
 
 // readConfig reads a YAML mapping. A list becomes the text that a flag with several values takes.
-func readConfig(text io.Reader, path string) (map[string]setting, error) {
+func readConfig(text io.Reader, path string) (map[string]fileValue, error) {
 	all, err := input.NewReader(text).ReadAll("--config "+path, maxConfigFile)
 	if err != nil {
 		return nil, program.Usage(err)
@@ -54,7 +54,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 			"move all settings above that line, and remove the line", path)
 	}
 
-	values := make(map[string]setting, len(nodes))
+	values := make(map[string]fileValue, len(nodes))
 	for name, n := range nodes {
 		var items []string
 		switch {
@@ -62,11 +62,11 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 			return nil, program.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
 				path, name, n.Line)
 		case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
-			values[name] = setting{text: n.Value, line: n.Line}
+			values[name] = fileValue{text: n.Value, line: n.Line}
 		case n.Kind == yaml.SequenceNode && n.Decode(&items) == nil:
-			values[name] = setting{text: strings.Join(items, ","), line: n.Line}
+			values[name] = fileValue{text: strings.Join(items, ","), line: n.Line}
 		case n.Kind == yaml.MappingNode, n.Kind == yaml.SequenceNode:
-			values[name] = setting{line: n.Line, tree: &n}
+			values[name] = fileValue{line: n.Line, tree: &n}
 		default:
 			return nil, program.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
 		}
