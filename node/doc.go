@@ -8,7 +8,7 @@
 //   - policy.go proposes the first policy, and checks the settings against the current policy;
 //   - admin.go serves the admin API;
 //   - zone.go and witnesses.go connect the node to the root zone and to witnesses;
-//   - selfcheck.go and fault_tolerance.go produce the warnings of /readyz and dcann cluster status;
+//   - checks.go has the checks behind /readyz and dcann cluster status, with selfcheck.go and fault_tolerance.go;
 //   - offline.go restores and recovers a stopped node.
 //
 // The packages below this one return their errors to it. Three of them also log, with a logger that they get from

@@ -126,14 +126,6 @@ func (m foundingMarkers) advice() string {
 const markerWarning = "this node cannot write its founding marker, so it would found a second registry if all data were lost: " +
 	"set manual-founding to true on all nodes"
 
-// markerWarnings returns a warning while nothing keeps this node from founding its registry again.
-func (n *Node) markerWarnings() []string {
-	if n.markerMissing.Load() {
-		return []string{markerWarning}
-	}
-	return nil
-}
-
 // retryMarker writes a marker that could not be written at the start.
 func (n *Node) retryMarker() {
 	if n.markerMissing.Load() && n.foundingMarkers().write() == nil {

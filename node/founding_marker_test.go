@@ -22,7 +22,7 @@ func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
 		c.CheckpointSigner = testkit.Key() // there is no key file to put the marker beside
 		c.MarkDir = markerDir
 	})
-	warnings := func() []string { return n.publicWarnings(n.current.Load()) }
+	warnings := func() []string { return n.checks(n.current.Load()).Warnings() }
 
 	if got := warnings(); !slices.Contains(got, markerWarning) {
 		t.Fatalf("without a directory for the marker, /readyz warns of %q, want %q", got, markerWarning)

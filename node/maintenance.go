@@ -96,6 +96,7 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 		}
 	}
 
+	add(event.PeerPortProblem, n.mesh.ValidityWarning())
 	for _, warning := range n.mesh.Warnings() {
 		add(event.PeerPortProblem, warning)
 	}

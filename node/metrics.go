@@ -8,7 +8,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -25,10 +27,8 @@ type metrics struct {
 type scrape struct {
 	metrics
 	cluster.Status
-	ready     bool
 	known     wire.Overview   // what this node knows of the members
 	cosigners map[string]bool // witness name -> whether it has cosigned the published transparency log
-	zone      *rootZone
 	counts    state.Counts
 }
 
@@ -86,12 +86,9 @@ func boolValue(b bool) float64 {
 }
 
 // nodeMetrics lists all metrics of this package.
-var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, scrubMetrics, countMetrics, witnessMetrics, zoneMetrics)
+var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, scrubMetrics, countMetrics, witnessMetrics)
 
 var healthMetrics = []metric{
-	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(v scrape) float64 { return boolValue(v.ready) }),
-	gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.",
-		func(v scrape) float64 { return boolValue(v.node.hasGeneralWarning(v.session)) }),
 	gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
 		func(v scrape) float64 { return boolValue(v.session.cluster.SplitWarning() != "") }),
 	gauge("dcann_left_behind", "1 on the leader of the old side of a split.",
@@ -273,6 +270,10 @@ var diskMetrics = []metric{
 func (n *Node) registerMetrics(s *session) {
 	s.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	s.metrics.MustRegister(metrics{n, s})
+	if n.zone != nil {
+		s.metrics.MustRegister(zonewatch.Metrics(n.zone.Follower))
+	}
+	s.metrics.MustRegister(readiness.Metrics{Ready: "dcann_node_ready", Checks: func() readiness.List { return n.checks(s) }})
 }
 
 // Describe implements prometheus.Collector.
@@ -288,10 +289,8 @@ func (m metrics) Collect(ch chan<- prometheus.Metric) {
 	v := scrape{
 		metrics:   m,
 		Status:    s.cluster.Status(),
-		ready:     s.cluster.Ready() == nil && s.store.Policy() != nil && !m.node.drain.Begun(),
 		known:     s.cluster.Known(),
 		cosigners: m.node.cosigners(s.store.Log()),
-		zone:      m.node.zone,
 		counts:    s.store.Counts(),
 	}
 

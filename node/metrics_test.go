@@ -16,6 +16,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/clock"
@@ -42,6 +44,7 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 		t.Fatal(err)
 	}
 	res.Body.Close()
+	n.current.Load().metrics.MustRegister(zonewatch.Metrics(new(federation.Follower))) // this node follows no zone
 	families, err := n.current.Load().metrics.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -23,30 +23,19 @@ var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zon
 
 // profile implements cluster.Config.Profile.
 func (n *Node) profile() peerrpc.Profile {
-	p := peerrpc.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Warnings: n.listenerWarnings()}
-	p.Warnings = append(p.Warnings, n.markerWarnings()...)
-	p.Warnings = append(p.Warnings, n.oldDataWarnings()...)
+	p := peerrpc.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings()}
 	if n.mesh != nil {
 		p.Certificate = new(wire.NodeCertificate(n.mesh.Certificate()))
 	}
-	printable := func(err error) string { return strings.ToValidUTF8(errtext.ForOperator(err), "?") }
-
+	var settingsErr error
 	if n.config.ListedNodes != nil {
-		var err error
-		p.Listed, err = n.config.ListedNodes()
-		if err != nil {
-			p.Warnings = append(p.Warnings, "its settings file would fail at the next start: "+printable(err))
-		}
+		p.Listed, settingsErr = n.config.ListedNodes()
 	}
 
 	n.withSession(func(s *session) {
-		p.Warnings = append(p.Warnings, splitWarnings(s)...)
-		p.Warnings = append(p.Warnings, n.withholdWarnings(s)...)
-		for _, name := range slices.Sorted(maps.Keys(n.cosigners(s.store.Log()))) {
-			if err := s.cluster.WitnessFailure(name); err != nil {
-				p.Notes = append(p.Notes, "witness "+name+" does not cosign: "+printable(err))
-			}
-		}
+		checks := append(n.memberChecks(s), n.operatorChecks(s, settingsErr)...)
+		p.Warnings = checks.ForOperator(readiness.Warn)
+		p.Notes = checks.ForOperator(readiness.Note)
 	})
 	return p
 }

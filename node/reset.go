@@ -194,14 +194,11 @@ func (n *Node) lookForOldData() {
 	}
 }
 
-// oldDataWarnings returns a warning until the old data are deleted. None can appear while the node runs, so a node without
-// them does not read its disk here.
-func (n *Node) oldDataWarnings() []string {
+// keepsOldData reports whether the old data are still there. None can appear while the node runs, so a node without them does
+// not read its disk here.
+func (n *Node) keepsOldData() bool {
 	if n.hasOldData.Load() {
 		n.lookForOldData()
 	}
-	if !n.hasOldData.Load() {
-		return nil
-	}
-	return []string{oldDataWarning}
+	return n.hasOldData.Load()
 }

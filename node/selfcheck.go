@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/federation/zonewatch"
-	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -158,47 +156,9 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 // outsideRetry is how soon probeFromOutside repeats a failed probe, so that its warning ends with the fault.
 const outsideRetry = 10 * time.Second
 
-// warnings returns the warnings of /readyz and dcann cluster status about this node's health, the log, the witnesses
-// and the root zone.
-// show says how much of an error the reader may see.
-func (n *Node) warnings(s *session, show func(error) string) (all []string) {
-	for _, warning := range s.cluster.Warnings() {
-		all = append(all, show(warning))
-	}
-	for _, o := range s.cluster.Objections() { // a witness's objection stops the signing
-		all = append(all, "the log is not signed: "+o.Error())
-	}
-
-	zoneWarning := n.zone.warning()
-	if zoneWarning != "" {
-		all = append(all, zoneWarning)
-	}
-	if err := n.selfCheckError(s); err != nil {
-		all = append(all, "resolvers refuse this registry: "+err.Error())
-	}
-
-	cosigners := n.cosigners(s.store.Log())
-	hasPublished := s.store.Log().Published() != nil // otherwise the witnesses may not have been asked
-	switch trust, _ := n.witnessesOf(n.Country()); {
-	case n.logSigner != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
-		all = append(all, wire.WarningNoWitness)
-	case trust != nil && hasPublished && !trust.IsQuorum(cosigners):
-		var missing errtext.List
-		for _, name := range silentWitnesses(cosigners) {
-			missing.Add(name, s.cluster.WitnessFailure(name))
-		}
-		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+missing.String())
-	}
-	return all
-}
-
-// addLogStatus adds this node's warnings and the silent witnesses to the leader's overview.
+// addLogStatus adds the registry's warnings and the silent witnesses to the leader's overview.
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
-	for _, warning := range n.warnings(s, errtext.Full) {
-		if !slices.Contains(o.Warnings, warning) {
-			o.Warnings = append(o.Warnings, warning)
-		}
-	}
+	o.Warnings = append(o.Warnings, n.registryChecks(s).ForOperator(readiness.Warn)...)
 
 	switch {
 	case s.store.Log().Published() != nil:
@@ -234,57 +194,4 @@ func clusterVersionWarning(s *session) string {
 		return ""
 	}
 	return lowClusterVersion(s.cluster.Known())
-}
-
-// listenerWarnings returns the warnings about this node's certificates and listeners. They have no path and no host.
-func (n *Node) listenerWarnings() []string {
-	all := append(n.cert.Warnings(), n.ca.Warnings("ca")...)
-	if n.mesh != nil {
-		all = append(all, n.mesh.Warnings()...)
-	}
-	return all
-}
-
-// publicWarnings returns all warnings of /readyz, without the details for the operator.
-func (n *Node) publicWarnings(s *session) []string {
-	all := slices.Concat(splitWarnings(s), n.listenerWarnings(), n.markerWarnings(), n.oldDataWarnings())
-	all = append(all, n.warnings(s, error.Error)...)
-	for _, warning := range []string{s.cluster.PeerWarning(), clusterVersionWarning(s)} {
-		if warning != "" {
-			all = append(all, warning)
-		}
-	}
-	return all
-}
-
-func splitWarnings(s *session) []string {
-	if warning := s.cluster.SplitWarning(); warning != "" {
-		return []string{warning}
-	}
-	return nil
-}
-
-// hasGeneralWarning reports whether /readyz has a warning that no other metric shows. Expiry, faults, peers, splits, witnesses
-// and the self-check have alerts of their own.
-func (n *Node) hasGeneralWarning(s *session) bool {
-	all := slices.Concat(n.listenerWarnings(), n.markerWarnings(), n.oldDataWarnings())
-	for _, validity := range n.validityWarnings() {
-		all = slices.DeleteFunc(all, func(warning string) bool { return warning == validity })
-	}
-	if n.zone != nil {
-		all = append(all, zonewatch.RefreshWarnings(n.zone.Follower)...)
-	}
-	return len(all) > 0 || s.cluster.ScrubWarning() != ""
-}
-
-// validityWarnings returns a warning or "" for each certificate in use, by its label in the metrics.
-func (n *Node) validityWarnings() map[string]string {
-	warnings := map[string]string{}
-	if n.mesh != nil {
-		warnings["node"] = n.mesh.ValidityWarning()
-	}
-	if n.cert != nil {
-		warnings["public"] = n.cert.ValidityWarning()
-	}
-	return warnings
 }

@@ -184,7 +184,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 	budgets := n.config.memoryBudgets()
 	return api.Config{
 		Settings: n.config.APISettings, Version: n.version, CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
-		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
+		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, Unprovable: s.cluster.BehindBackups,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
@@ -192,8 +192,8 @@ func (n *Node) apiConfig(s *session) api.Config {
 		},
 		NextCheckpointKey: func() string { return n.nextCheckpointKey(s.store.Log()) },
 
-		Warnings: func() []string { return n.publicWarnings(s) },
-		Role:     func() string { return n.role(s) },
+		Checks: func() readiness.List { return n.probeChecks(s) },
+		Role:   func() string { return n.role(s) },
 		Voters: func() api.Voters {
 			total, lost := s.cluster.LostVoters()
 			return api.Voters{Total: total, Lost: lost, Leaderless: s.cluster.Leaderless()}
@@ -321,7 +321,8 @@ func (n *Node) publicHandler() http.Handler {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
 		if r.URL.Path == wire.PathReady && readiness.Requested(r) {
-			readiness.Report{Problem: why.Detail, Server: readiness.Server{Version: n.version}}.Write(w)
+			checks := readiness.List{readiness.Fail.Check("serving", why)}
+			checks.Report(readiness.Server{Version: n.version}).Write(w, r, readiness.Public)
 			return
 		}
 

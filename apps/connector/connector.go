@@ -8,7 +8,6 @@ package connector
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -78,7 +77,7 @@ type Connector struct {
 
 	company *company.Company // uses Config.ReadResolver
 	strict  *company.Company // uses Config.Resolver
-	health  *health
+	health  health
 }
 
 // Open checks the settings and the rows. It does not contact any registry or vault. The caller must call Close.
@@ -114,7 +113,7 @@ func assemble(ctx context.Context, config Config) (*Connector, error) {
 	c := &Connector{
 		company: company.New(config.Signer, cmp.Or(config.ReadResolver, config.Resolver), options),
 		strict:  company.New(config.Signer, config.Resolver, options),
-		health:  &health{config: config},
+		health:  health{config: config},
 	}
 	if err := c.join(ctx, config); err != nil {
 		c.Close()
@@ -164,21 +163,6 @@ func (c *Connector) Run(ctx context.Context) {
 		all.Go(func() { run(ctx) })
 	}
 	all.Wait()
-}
-
-// Ready returns warnings if the connector is degraded, and an error if it cannot work at all. It does not block.
-func (c *Connector) Ready() (warnings []string, notReady error) {
-	warnings, notReady = c.health.last()
-	if n := c.News.Stats().VaultsFailing; n > 0 {
-		warnings = append(warnings, fmt.Sprintf("the news of %d of the customers' vaults cannot be read: %s", n, c.News.VaultCauses()))
-	}
-	hooks := c.Webhooks.Stats()
-	for _, a := range c.Store.Applications() {
-		if hooks[a.ID].Failing {
-			warnings = append(warnings, fmt.Sprintf("the webhook of the application %s keeps failing: %s", a.ID, hooks[a.ID].Cause))
-		}
-	}
-	return warnings, notReady
 }
 
 // Close ends the connections to vaults.

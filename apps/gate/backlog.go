@@ -54,9 +54,9 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	return b, err
 }
 
-// backlogWarnings returns the lines for Gate.Ready about work that is late.
+// backlogWarnings returns the lines for Gate.Checks about work that is late.
 func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
-	_ = s.View(ctx, func(t *rows.Txn) error { // Ready has checked the store
+	_ = s.View(ctx, func(t *rows.Txn) error { // Checks has checked the store
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
 			oldest := rows.Scan[erase.Waiting](t, queue, "", 1)
 			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {

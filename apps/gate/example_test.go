@@ -58,7 +58,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer g.Close()
-	if _, err := g.Ready(ctx); err != nil {
+	if err := g.Checks(ctx).Err(); err != nil {
 		log.Fatal(err)
 	}
 	server.Config.Handler = g

@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -209,46 +208,6 @@ func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties
 
 // ResolverStats is resolver.Resolver.Stats, for the gate's own resolver.
 func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }
-
-// Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
-// for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
-// The texts are for the operator: they can name internal addresses.
-func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
-	warnings, err := g.guard.Check(ctx)
-	if err := cmp.Or(err, g.Held()); err != nil {
-		return nil, err
-	}
-
-	p, err := g.provider.Record(ctx)
-	if g.provider.Identity() == nil {
-		return nil, g.parties.WithCause(g.provider.ID, err)
-	}
-	if err == nil && p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved != nil {
-		err = p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved
-	}
-	if err != nil {
-		warnings = append(warnings, g.parties.WithCause(g.provider.ID, err).Error())
-	}
-
-	if g.RotationKeysChanged() {
-		warnings = append(warnings, parties.RotationWarning)
-	}
-	warnings = append(warnings, g.damages.Warnings()...)
-	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
-	warnings = append(warnings, g.ownership.Warnings(ctx)...)
-	warnings = append(warnings, g.reacceptor.Warnings(ctx, p)...)
-	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)
-	if g.config.Upstream != nil {
-		warnings = append(warnings, g.config.Upstream.Warnings()...)
-	}
-	if g.config.ReadOnly {
-		warnings = append(warnings, "the gate is read-only: holders can only read and revoke")
-	}
-	if !g.config.HasRoom() {
-		warnings = append(warnings, "the disk is nearly full: uploads are refused")
-	}
-	return warnings, nil
-}
 
 // RotationKeysChanged reports whether the provider's rotation keys have changed in the last 72 hours, which may be a theft.
 func (g *Gate) RotationKeysChanged() bool { return g.provider.RotationKeysChanged() }

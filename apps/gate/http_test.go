@@ -184,7 +184,7 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 		warns := func(of string) {
 			t.Helper()
 			s.Pass(11 * time.Second) // until the gate checks the bucket again
-			if got := strings.Join(must(g.Ready(t.Context())), "\n"); !strings.Contains(got, of) {
+			if got := strings.Join(warningsOf(g.Checks(t.Context())), "\n"); !strings.Contains(got, of) {
 				t.Errorf("the warnings are %q, want %q", got, of)
 			}
 		}

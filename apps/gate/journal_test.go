@@ -141,7 +141,7 @@ func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 // client assertions from the second of a rollback.
 func (s *journalScene) checkForRollback() {
 	s.Helper()
-	s.noError(errOf(s.vault.Gate.Ready(s.Context())))
+	s.noError(s.vault.Gate.Checks(s.Context()).Err())
 	s.Pass(3 * time.Second)
 }
 
@@ -463,7 +463,7 @@ func TestRevocationHoldsInAFullStore(t *testing.T) {
 			s.wantReason(vault.Full, refusal)
 			s.equal("the refusal says that it has ended, also at other gates", refusal.(*grant.Error).Ended, false)
 			s.wantReason(grant.Revoked, s.read(shop))
-			if _, err := s.vault.Gate.Ready(ctx); !errors.Is(err, storage.ErrFull) {
+			if err := s.vault.Gate.Checks(ctx).Err(); !errors.Is(err, storage.ErrFull) {
 				t.Errorf("restart=%t: Ready = %v, want %v", restart, err, storage.ErrFull)
 			}
 			if restart {
@@ -496,7 +496,7 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 
 		// Corrupt the first revocation in the journal.
 		s.noError(os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
-		s.equal("warnings", len(must(s.start("a").Ready(t.Context()))), 1)
+		s.equal("warnings", len(warningsOf(s.start("a").Checks(t.Context()))), 1)
 		s.checkForRollback()
 		s.wantReason(grant.Paused, s.read(s.shopSession(first)))
 		s.wantReason(grant.Revoked, s.read(s.shopSession(last)))

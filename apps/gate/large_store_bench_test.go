@@ -132,7 +132,7 @@ func BenchmarkOldGateFirstStart(b *testing.B) {
 			var g *gate.Gate
 			start.measure(func() {
 				g = must(gate.New(b.Context(), c))
-				must(g.Ready(b.Context()))
+				warningsOf(g.Checks(b.Context()))
 			})
 			v.noError(g.Close())
 		}

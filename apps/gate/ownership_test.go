@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/dir"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -54,7 +55,7 @@ func onMarkedDir(t *testing.T) storeScene {
 // wantWarning checks whether one of the gate's readiness warnings contains text.
 func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 	s.Helper()
-	if got := strings.Join(must(g.Ready(s.Context())), "\n"); strings.Contains(got, text) != want {
+	if got := strings.Join(warningsOf(g.Checks(s.Context())), "\n"); strings.Contains(got, text) != want {
 		s.Fatalf("got the warnings %q, want one with %q: %t", got, text, want)
 	}
 }
@@ -168,7 +169,7 @@ func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 		s.noError(s.startIdleGate(c).Promote(t.Context()))
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "")
-		s.equal("warnings", len(must(s.vault.Gate.Ready(t.Context()))), 0) // two gates on one store are one original
+		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 0) // two gates on one store are one original
 	})
 }
 
@@ -279,3 +280,6 @@ func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
 		s.equal("stored files", s.storedFiles(), "precious")
 	})
 }
+
+// warningsOf returns the warnings of a gate that must be ready.
+func warningsOf(checks readiness.List) []string { return must(checks.Warnings(), checks.Err()) }

@@ -339,7 +339,7 @@ func TestLowDiskRefusesUploadsButNotRevocations(t *testing.T) {
 		g := s.giveGrant(nil)
 		full.Store(true)
 		s.wantReason(vault.Full, s.put("b", "b"))
-		s.equal("warnings", len(must(s.vault.Gate.Ready(t.Context()))), 1)
+		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 1)
 		s.noError(errOf(s.holder().Revoke(t.Context(), g.Name)))
 	})
 }

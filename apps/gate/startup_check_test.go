@@ -197,13 +197,13 @@ func checkWrongFilesRefused(s storeScene) {
 
 	s.start(right)
 	s.noError(s.read(s.holder()))
-	s.equal("warnings", len(must(s.vault.Gate.Ready(ctx))), 0)
+	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
 
 	// Storage that the holder has emptied is still the right one.
 	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 	s.noError(s.vault.Gate.NoteFolder(ctx, s.path))
 	s.start(right)
-	s.equal("warnings", len(must(s.vault.Gate.Ready(ctx))), 0)
+	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
 	s.alice.AddStrand(s.vault, "next", registry.Granted)
 }
 
@@ -225,7 +225,7 @@ func checkUpstreamDataLoss(s *scene) {
 		s.wantReason(vault.UpstreamFailed, err)
 	}
 
-	s.contains(strings.Join(must(s.vault.Gate.Ready(ctx)), "\n"), "lacks the customers' folders")
+	s.contains(strings.Join(warningsOf(s.vault.Gate.Checks(ctx)), "\n"), "lacks the customers' folders")
 	must(s.holder().Revoke(ctx, g.Name))
 }
 
@@ -336,7 +336,7 @@ func checkEmptiedStoreRefused(s storeScene) {
 		return err
 	}))
 
-	s.errorIs(errOf(s.vault.Gate.Ready(ctx)), gate.ErrWrongStore)
+	s.errorIs(s.vault.Gate.Checks(ctx).Err(), gate.ErrWrongStore)
 	s.errorIs(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrWrongStore)
 	for _, err := range []error{s.read(holder), errOf(holder.Holder(ctx)), errOf(holder.Revoke(ctx, g.Name))} {
 		s.equal("reason", grant.ReasonOf(err), vault.Unavailable)

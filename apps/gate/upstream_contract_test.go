@@ -282,7 +282,7 @@ func checkMoveIsRefused(s *scene, mistake string) {
 
 	s.noError(s.read(s.shopSession(s.giveGrant(nil))))
 	s.Pass(10 * time.Second)
-	warned := strings.Contains(fmt.Sprint(must(s.vault.Gate.Ready(ctx))), "run dcann gate check")
+	warned := strings.Contains(fmt.Sprint(warningsOf(s.vault.Gate.Checks(ctx))), "run dcann gate check")
 	s.equal("a warning of the failed test", warned, mistake != noFolders)
 }
 

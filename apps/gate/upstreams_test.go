@@ -269,7 +269,7 @@ func checkUpstreamOutage(s *scene) {
 	s.wantReason(vault.UpstreamFailed, holder.DeletePlace(s.Context(), "purchases", s.path))
 
 	s.Pass(10 * time.Second)
-	if warnings := must(s.vault.Gate.Ready(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
+	if warnings := warningsOf(s.vault.Gate.Checks(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
 		s.Errorf("the warnings are %q, want one of the upstream", warnings)
 	}
 }
@@ -290,12 +290,12 @@ func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 			dav.ServeHTTP(w, r)
 		})
 
-		s.equal("warnings before the outage", len(must(s.vault.Gate.Ready(s.Context()))), 0)
+		s.equal("warnings before the outage", len(warningsOf(s.vault.Gate.Checks(s.Context()))), 0)
 		down.Store(true)
 		checkUpstreamOutage(s)
 		down.Store(false)
 		s.Pass(10 * time.Second)
-		s.equal("warnings after the outage", len(must(s.vault.Gate.Ready(s.Context()))), 0)
+		s.equal("warnings after the outage", len(warningsOf(s.vault.Gate.Checks(s.Context()))), 0)
 	})
 }
 

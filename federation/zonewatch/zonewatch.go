@@ -1,5 +1,5 @@
 // Package zonewatch tells the operator of a server about the root zone that the server follows: in its log, in
-// its metrics, and in a warning for /readyz.
+// its metrics, and in its checks.
 package zonewatch
 
 import (
@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -45,20 +46,25 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 		}
 		sources = unusable
 
-		if f.Zone() != nil && Warning(f) != "" && time.Since(warned) > time.Hour {
+		warnings := Checks(f, time.Now()).Warnings()
+		if f.Zone() != nil && len(warnings) > 0 && time.Since(warned) > time.Hour {
 			warned = time.Now()
-			log.Warn("root zone", "what", Warning(f))
+			log.Warn("root zone", "what", strings.Join(warnings, "; "))
 		}
 	}
 }
 
-// Warning returns what is wrong with the zone, or "".
-func Warning(f *federation.Follower) string {
-	warnings := []string{"the root zone has not been fetched yet"}
-	if z := f.Zone(); z != nil {
-		warnings = z.Warnings(time.Now())
+// Checks returns the checks of the zone's expiry and of its sources, in this order. f is nil if the server has no zone.
+func Checks(f *federation.Follower, now time.Time) readiness.List {
+	var expiry, sources []string
+	if f != nil {
+		expiry = []string{"the root zone has not been fetched yet"}
+		if z := f.Zone(); z != nil {
+			expiry = z.Warnings(now)
+		}
+		sources = RefreshWarnings(f)
 	}
-	return strings.Join(append(warnings, RefreshWarnings(f)...), "; ")
+	return readiness.List{readiness.Warn.Texts("zone-expiry", expiry...), readiness.Warn.Texts("zone-sources", sources...)}
 }
 
 // RefreshWarnings returns what is wrong with the zone's sources, and with the server's own copy. It names no host or path.
@@ -94,41 +100,21 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 	return warnings
 }
 
-// Gauge is a metric with one value for each signed file of the zone, under the label role.
-type Gauge struct {
-	Name, Help string
-	of         func(federation.Role) float64
-}
-
-// The metrics of the zone.
-var (
-	ValidityLeft = Gauge{"dcann_zone_validity_left",
-		"Share of its validity that a file of the root zone has left; 0 without a zone.",
-		func(r federation.Role) float64 { return max(0, float64(time.Until(r.Expires))/float64(r.Validity)) }}
-	Version = Gauge{"dcann_zone_version", "Version of a file of the root zone.",
-		func(r federation.Role) float64 { return float64(r.Version) }}
-)
-
-// Each calls emit with each value and its role.
-func (g Gauge) Each(f *federation.Follower, emit func(value float64, role ...string)) {
-	zone := f.Zone()
-	if zone == nil {
-		emit(0, "timestamp")
-		return
-	}
-	for _, r := range zone.Roles {
-		emit(g.of(r), r.Name)
-	}
-}
-
-// Metrics returns all metrics of the zone.
+// Metrics returns the metrics of the zone. Each has one value for each signed file, under the label role.
 func Metrics(f *federation.Follower) prometheus.Collector {
+	validityLeft := prometheus.NewDesc("dcann_zone_validity_left",
+		"Share of its validity that a file of the root zone has left; 0 without a zone.", []string{"role"}, nil)
+	version := prometheus.NewDesc("dcann_zone_version", "Version of a file of the root zone.", []string{"role"}, nil)
+
 	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
-		for _, g := range []Gauge{ValidityLeft, Version} {
-			desc := prometheus.NewDesc(g.Name, g.Help, []string{"role"}, nil)
-			g.Each(f, func(value float64, role ...string) {
-				ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, role...)
-			})
+		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // it has expired long ago
+		if zone := f.Zone(); zone != nil {
+			roles = zone.Roles[:]
+		}
+		for _, r := range roles {
+			left := max(0, float64(time.Until(r.Expires))/float64(r.Validity))
+			ch <- prometheus.MustNewConstMetric(validityLeft, prometheus.GaugeValue, left, r.Name)
+			ch <- prometheus.MustNewConstMetric(version, prometheus.GaugeValue, float64(r.Version), r.Name)
 		}
 	})
 }

@@ -75,25 +75,21 @@ func (c *Certificate) Reload() (changed bool, err error) {
 	return true, nil
 }
 
-// Warnings returns what /readyz says about the certificate. It names no file. c may be nil.
-//
-// Even an expired certificate is only a warning: a proxy in front may accept it, and all servers behind that may share it.
-func (c *Certificate) Warnings() (all []string) {
-	if c == nil {
-		return nil
+// ReloadWarning says that changed files cannot be loaded, or returns "". It names no file. c may be nil.
+func (c *Certificate) ReloadWarning() string {
+	if c == nil || !c.refused.Load() {
+		return ""
 	}
-
-	if warning := c.ValidityWarning(); warning != "" {
-		all = append(all, warning)
-	}
-	if c.refused.Load() {
-		all = append(all, "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the log says why")
-	}
-	return all
+	return "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the log says why"
 }
 
-// ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "".
+// ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "". c may be nil.
+//
+// Even an expired certificate is only a warning: a proxy in front may accept it, and all servers behind that may share it.
 func (c *Certificate) ValidityWarning() string {
+	if c == nil {
+		return ""
+	}
 	for i, cert := range c.current.Load().chain {
 		warning, _ := pemfile.Validity(cert, time.Now())
 		if warning == "" {

@@ -84,7 +84,7 @@ func TestOpenCertificateWaitsForRenewalToEnd(t *testing.T) {
 		if got := c.Leaf().SerialNumber.Int64(); got != 2 {
 			t.Errorf("serial number: got %d, want 2", got)
 		}
-		if got := strings.Join(c.Warnings(), "; "); strings.Contains(got, "cannot be loaded") {
+		if got := c.ValidityWarning() + c.ReloadWarning(); strings.Contains(got, "cannot be loaded") {
 			t.Errorf("warnings: got %q, want none about loading", got)
 		}
 	})
@@ -159,7 +159,7 @@ func TestCertificateWarnings(t *testing.T) {
 			_, _ = c.Reload()
 		}
 
-		got := strings.Join(c.Warnings(), "; ")
+		got := c.ValidityWarning() + c.ReloadWarning()
 		if (got == "") != (step.want == "") || !strings.Contains(got, step.want) || strings.Contains(got, certFile) {
 			t.Errorf("with %s left: got %q, want %q, and no path", step.left, got, step.want)
 		}

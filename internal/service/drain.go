@@ -44,3 +44,11 @@ func (d *Drain) Handler(next http.Handler) http.Handler {
 		next.ServeHTTP(w, r)
 	})
 }
+
+// Err returns ErrStopping once the drain has begun.
+func (d *Drain) Err() error {
+	if d.Begun() {
+		return ErrStopping
+	}
+	return nil
+}

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -95,6 +96,9 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	var raft Cluster = cl
 	if options.raft != nil {
 		raft = options.raft(cl)
+	}
+	config.Checks = func() readiness.List {
+		return readiness.List{readiness.Fail.Check("reads", raft.(interface{ Ready() error }).Ready())}
 	}
 	if f.Server, err = New(config, raft, store, slog.New(slog.NewTextHandler(f.log, nil))); err != nil {
 		t.Fatal(err)

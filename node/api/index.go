@@ -54,11 +54,6 @@ func (v Voters) WritesStopped() bool {
 	return v.Total > 0 && (v.Leaderless || 2*v.Reached() <= v.Total)
 }
 
-// Reasons splits the explanation of a server that is not ready into short sentences.
-func (p indexPage) Reasons() []string {
-	return strings.Split(strings.ReplaceAll(p.Health.Problem, "; and ", "; "), "; ")
-}
-
 // ExampleID returns a well-formed identifier that no record can have: its hash is all zeros.
 func (p indexPage) ExampleID() string {
 	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
@@ -68,7 +63,7 @@ func (p indexPage) ExampleID() string {
 func (s *Server) registerIndex(describe func(context.Context) indexPage) {
 	s.route([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {
 		content := describe(c.Request().Context())
-		content.Health = s.checkHealth().report()
+		content.Health = s.report(s.config.Checks())
 		content.Contact = s.config.Contact
 
 		var page bytes.Buffer

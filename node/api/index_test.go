@@ -54,11 +54,12 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 
 func TestHomePageGivesEachReasonItsOwnLine(t *testing.T) {
 	var page strings.Builder
-	health := readiness.Report{Problem: "it waits for a majority; and this node is slow; this node cannot reach n1, n2"}
+	reasons := []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"}
+	health := readiness.List{readiness.Fail.Texts("reads", reasons...)}.Report(readiness.Server{})
 	if err := indexTemplate.Execute(&page, indexPage{Health: health}); err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"} {
+	for _, line := range reasons {
 		if !strings.Contains(page.String(), "<bdi>"+line+"</bdi></p>") {
 			t.Errorf("no line %q in\n%s", line, &page)
 		}

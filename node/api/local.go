@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"errors"
 	"sync/atomic"
 
 	"github.com/maypok86/otter/v2"
@@ -34,12 +35,8 @@ func (s *localState) now() registry.Millis {
 	return max(registry.MillisOf(s.config.Clock.Now()), s.state.LastTime())
 }
 
-// noPolicy returns the error for a node that has no policy yet, with the likely cause. The policy is the registry's signed
-// settings, without which it cannot answer. A node that has not caught up may not have received the policy. A node whose
-// disk is full cannot write the first one.
-func (s *localState) noPolicy() error {
-	if err := cmp.Or(s.cluster.Ready(), s.cluster.Space()); err != nil {
-		return notReady(err)
-	}
-	return registry.Errorf(registry.Unavailable, "not ready: the registry's first policy is being written")
-}
+// ErrNoPolicy is why a node that can serve and write is not ready yet.
+var ErrNoPolicy = errors.New("the registry's first policy is being written")
+
+// noPolicy returns the error for a request that needs a policy before there is one. It says what the node waits for.
+func (s *localState) noPolicy() error { return notReady(cmp.Or(s.config.Checks().Err(), ErrNoPolicy)) }

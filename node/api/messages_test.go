@@ -1,12 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -42,7 +44,8 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 		"first policy is being written": {},
 	} {
 		cl.st = st
-		s, err := New(Config{}, cl, st, slog.New(slog.DiscardHandler))
+		checks := readiness.List{readiness.Fail.Check("reads", cl.ready), readiness.Fail.Check("policy", cmp.Or(cl.space, ErrNoPolicy))}
+		s, err := New(Config{Checks: func() readiness.List { return checks }}, cl, st, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2613,6 +2613,17 @@ components:
         ready: {type: boolean, description: Whether the server is ready for requests.}
         problem: {type: string, description: Why the server is not ready.}
         warnings: {type: array, items: {type: string}, description: Problems that need the operator's attention.}
+        checks:
+          type: array
+          description: Each problem that one of the server's checks finds. The metric `dcann_check` has the same names.
+          items:
+            type: object
+            required: [name, level, text]
+            properties:
+              name: {type: string, description: "The stable name of the check, such as `certificate`. Releases may add names."}
+              level: {type: string, enum: [fail, warn, note], description: "With `fail`, the server is not ready."}
+              cause: {type: string, description: "The problem's cause code, if it is known."}
+              text: {type: string, description: The problem in words.}
         role: {type: string, description: "One of `leader`, `follower`, `candidate`, `replica` or `resolver`."}
         version: {type: string, description: The software version.}
         lagSeconds:
@@ -5409,7 +5420,12 @@ components:
         }
     Ready:
       summary: A follower that is ready
-      value: {"ready": true, "warnings": ["no witness is configured"], "role": "follower", "version": "devel", "lagSeconds": 0.933}
+      value:
+        {
+          "ready": true, "warnings": ["no witness is configured"],
+          "checks": [{"name": "no-witness", "level": "warn", "text": "no witness is configured"}],
+          "role": "follower", "version": "devel", "lagSeconds": 0.933
+        }
     Terms:
       summary: The context
       value:

@@ -2,61 +2,46 @@ package api
 
 import (
 	"net/http"
-	"strings"
 
 	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/readiness"
-	listener "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// health is what /readyz knows about a node or a resolver.
-type health struct {
-	readiness.Server
-	warnings  []string
-	separator string // between the warnings in the text form
-	err       error  // why the server is not ready
+// report returns what /readyz and the home page say.
+func (s *Server) report(checks readiness.List) readiness.Report {
+	server := readiness.Server{Version: s.config.Version}
+	if s.config.Role != nil {
+		server.Role = s.config.Role()
+	}
+	if s.writes != nil { // a node
+		if age, known := s.writes.cluster.Staleness(); known {
+			server.LagSeconds = new(float64(age.Milliseconds()) / 1000)
+		}
+	}
+	return checks.Report(server)
 }
 
-// report returns the JSON form of /readyz.
-func (h health) report() readiness.Report {
-	report := readiness.Report{Ready: h.err == nil, Warnings: h.warnings, Server: h.Server}
-	if h.err != nil {
-		report.Problem = strings.TrimPrefix(wire.ProblemOf(h.err).Detail, "not ready: ")
+// ready answers GET /readyz. A failure is a problem document like any other error, unless the request asks for the JSON form.
+func (s *Server) ready(c *echo.Context) error {
+	checks := s.config.Checks()
+	if !readiness.Requested(c.Request()) {
+		if err := checks.Err(); err != nil {
+			return notReady(err)
+		}
+		if err := checkPreconditions(c.Request()); err != nil {
+			return err
+		}
 	}
-	return report
-}
-
-// writeHealth answers GET /readyz.
-func writeHealth(c *echo.Context, h health) error {
-	switch {
-	case readiness.Requested(c.Request()):
-		setCommonHeaders(c.Response().Header())
-		h.report().Write(c.Response())
-		return nil
-	case h.err != nil:
-		return h.err
-	case len(h.warnings) > 0:
-		return writeText(c, "ok, but "+strings.Join(h.warnings, h.separator)+"\n")
-	}
-	return writeText(c, "ok\n")
-}
-
-// checkHealth returns what /readyz and the home page report.
-func (s *Server) checkHealth() health {
-	h := s.ready()
-	h.Version = s.config.Version
-	if s.config.Stopping != nil && s.config.Stopping() {
-		h.err = notReady(listener.ErrStopping)
-	}
-	return h
+	setCommonHeaders(c.Response().Header())
+	s.report(checks).Write(c.Response(), c.Request(), readiness.Public)
+	return nil
 }
 
 // registerReadiness registers /readyz.
 func (s *Server) registerReadiness() {
-	probe := func(c *echo.Context) error { return writeHealth(c, s.checkHealth()) }
-	rt := s.route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, probe)
+	rt := s.route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, s.ready)
 	rt.unlimited = true
 
 	// HAProxy probes with OPTIONS by default. So that fails like a GET, unless it is a browser's preflight request.
@@ -67,8 +52,8 @@ func (s *Server) registerReadiness() {
 		}
 
 		describeRequest(c, rt)
-		if err := s.checkHealth().err; err != nil {
-			s.reply(c, rt, err)
+		if err := s.config.Checks().Err(); err != nil {
+			s.reply(c, rt, notReady(err))
 			return nil
 		}
 		return preflight(c)

@@ -30,12 +30,6 @@ import (
 type ResolverConfig struct {
 	Resolver *resolver.Resolver
 
-	// Health returns what /readyz says: why the resolver cannot work, or else its warnings.
-	Health func() (warnings []string, err error)
-
-	// Role is what the JSON form of /readyz calls the server. Default "resolver".
-	Role string
-
 	// Follows says that the Resolver follows countries. Without that, GET /v1/changes is refused.
 	Follows bool
 
@@ -78,7 +72,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 		p.missesByID = limit.NewBuckets[missedID](rate/missShares, burst/missShares)
 	}
 
-	s, err := newBase(p.sharedState, p, p.ready)
+	s, err := newBase(p.sharedState, p)
 	if err != nil {
 		return nil, err
 	}
@@ -137,16 +131,6 @@ type resolverRecords struct {
 	// The rate limits on cache misses: of an address, and of each identifier at an address. Both are nil if there are none.
 	misses     *limit.Rates
 	missesByID *limit.Buckets[missedID]
-}
-
-func (p *resolverRecords) ready() health {
-	h := health{separator: "; "}
-	h.Role = cmp.Or(p.Role, "resolver")
-	h.warnings, h.err = p.Health()
-	if h.err != nil {
-		h.err = notReady(h.err)
-	}
-	return h
 }
 
 // readBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.

@@ -33,7 +33,6 @@ type router struct {
 	handler http.Handler // echo, with request IDs
 	routes  []*route
 	asOf    func() asOf // returns the headers that say how fresh this server's data is
-	ready   func() health
 	// logUnanswered makes the router log a 502 or 503 with its error. It is false in a resolver, whose errors name DIDs.
 	logUnanswered bool
 	unreadyLines  *limit.Rates // of the log; monitors repeat a failed probe several times a second

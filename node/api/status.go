@@ -104,47 +104,6 @@ func texts(keys []jws.Multikey) []string {
 // live answers GET /livez. Any answer means that this process serves requests.
 func (s *sharedState) live(c *echo.Context) error { return writeText(c, "ok\n") }
 
-// ready says whether this node is ready for requests, and if not, why. A node without a policy is not ready, because it would
-// refuse most requests.
-func (s statusHandlers) ready() health {
-	h := health{separator: "; and "}
-	if s.config.Role != nil {
-		h.Role = s.config.Role()
-	}
-	if age, known := s.cluster.Staleness(); known {
-		h.LagSeconds = new(float64(age.Milliseconds()) / 1000)
-	}
-
-	switch err := s.cluster.Ready(); {
-	case err != nil:
-		h.err = notReady(err)
-	case s.state.Policy() == nil:
-		h.err = s.noPolicy()
-	default:
-		h.warnings = s.warnings()
-	}
-	return h
-}
-
-func (s statusHandlers) warnings() []string {
-	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
-	var warnings []string
-	published := s.state.Log().Published()
-	if ahead := s.cluster.TimeAhead(); ahead > 0 {
-		warnings = append(warnings, fmt.Sprintf("registry time is %s ahead of this node's clock", ahead.Round(time.Second)))
-	} else if published != nil && s.state.LastTime().Time().Sub(published.Time) > maxPublishLag {
-		warnings = append(warnings, "no checkpoint of the log was published since "+published.Time.UTC().Format(time.RFC3339))
-	}
-	if s.config.Warnings != nil {
-		warnings = append(warnings, s.config.Warnings()...)
-	}
-	return warnings
-}
-
-// maxPublishLag is how much older than the newest entry the transparency log's published checkpoint may be, before /readyz
-// warns. Even an idle registry publishes a checkpoint each minute.
-const maxPublishLag = 90 * time.Second
-
 // notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
 func notReady(why error) error {
 	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.Among(why)}

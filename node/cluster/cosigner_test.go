@@ -197,22 +197,6 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	})
 }
 
-// Only the leader consults the witnesses, but the operator may ask any node for the status.
-func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		ws := newWitnessGroup(t, 1, 1)
-		ws.servers[0].Fail(registry.Unavailable)
-		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
-
-		for _, s := range f.servers {
-			testkit.Eventually(t, s.name+" shows the leader's warning", func() bool {
-				o, _ := s.node().Overview(t.Context())
-				return strings.Contains(strings.Join(o.Warnings, " "), "too few witnesses")
-			})
-		}
-	})
-}
-
 // When the board drops a dead witness, the leader does not wait out the timeout for that witness.
 func TestChangedQuorumEndsWaitForCosignatures(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -244,7 +228,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		const warning = "the log is not published: the leader is waiting for a quorum of witnesses and auditors"
-		if got := n.Warnings(); len(got) != 1 || got[0].Error() != warning || !strings.Contains(errtext.Full(got[0]), "; w0: ") {
+		if got := n.PublishWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.Full(got), "; w0: ") {
 			t.Errorf("got the warnings %q, want %q with the witness's error as a detail", got, warning)
 		}
 		if ws.signatures() > 0 {
@@ -255,7 +239,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		if !ws.publishesWithQuorum(t, n) {
 			t.Fatal("the checkpoint has no quorum, although the witness is back")
 		}
-		if got := n.Warnings(); len(got) > 0 {
+		if got := n.PublishWarning(); got != nil {
 			t.Errorf("got the warnings %q after the witness is back, want none", got)
 		}
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -65,11 +64,6 @@ func (c *Cluster) localOverview() wire.Overview {
 		ClusterVersion: c.data.State.ClusterVersion(),
 		HealthFaults:   make(map[string][]wire.HealthFault),
 		Removed:        c.self.IsRemoved(),
-	}
-
-	// Only the leader knows most reasons for this warning, and the operator may ask any node.
-	if warning := c.publisher.Warning(); warning != nil {
-		overview.Warnings = []string{strings.ToValidUTF8(errtext.Full(warning), "?")} // it travels between nodes
 	}
 
 	behind := c.BehindBackups()

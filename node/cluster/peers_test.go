@@ -65,7 +65,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		local.Set(nil)
 		cutOff.Store(false)
 		testkit.Eventually(t, "n3 is ready, without warnings", func() bool {
-			return n3.Ready() == nil && n3.PeerWarning() == "" && n3.Warnings() == nil
+			return n3.Ready() == nil && n3.PeerWarning() == "" && n3.FaultWarnings() == nil
 		})
 	})
 }

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -169,7 +168,7 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 			c.Disk = disk
 		})
 
-		warnings := func() string { return fmt.Sprint(f.leader().Warnings()) }
+		warnings := func() string { return f.leader().ScrubWarning() }
 		p := f.closedPassport()
 		f.erase(p)
 		testkit.Eventually(t, "a warning", func() bool { return strings.Contains(warnings(), "erased data stays") })

@@ -3,7 +3,6 @@ package cluster
 // This file reports this node's own status and readiness.
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -152,22 +152,19 @@ func roleName(s raft.RaftState) string {
 	return "follower"
 }
 
-// Warnings returns an error for each fault of this node. It may have details for the operator (errtext.Private). It never waits.
-func (c *Cluster) Warnings() (all []error) {
+// FaultWarnings returns an error for each health fault of this node. It never waits.
+func (c *Cluster) FaultWarnings() (all []error) {
 	assessment := c.health.Assess()
 	for _, fault := range assessment.All() {
 		all = append(all, assessment.Warning(fault))
 	}
-	if warning := c.publisher.Warning(); warning != nil {
-		all = append(all, warning)
-	}
-	if warning := c.ScrubWarning(); warning != "" {
-		all = append(all, errors.New(warning))
-	}
 	return all
 }
 
-// ScrubWarning returns the one of the Warnings that says why erased data cannot be removed from the files, or "".
+// PublishWarning says why the log is not published, or returns nil. Only the leader knows most reasons.
+func (c *Cluster) PublishWarning() error { return c.publisher.Warning() }
+
+// ScrubWarning says why erased data cannot be removed from the files, or returns "".
 func (c *Cluster) ScrubWarning() string {
 	if err := c.scrubber.Fault(); err != nil {
 		return fmt.Sprintf("erased data stays in this node's files: %v", health.WithoutPath(err))
@@ -178,55 +175,58 @@ func (c *Cluster) ScrubWarning() string {
 // Role returns Status.Role, without the cost of Status.
 func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 
-// Ready is the readiness check. It returns nil when this node may be sent requests: it can serve bounded reads, and no write to
-// its log hangs. Otherwise the error says what is wrong, and names the node's faults too.
+// Ready returns the reasons of Unready as one error, or nil.
+func (c *Cluster) Ready() error { return readiness.Join(c.Unready()) }
+
+// Unready returns nothing when this node may be sent requests: it can serve bounded reads, and no write to its log hangs.
+// Otherwise it says what is wrong, and then names the node's other faults. Anybody may read the texts.
 //
 // A node is not ready when it has just started, is cut off, applies too slowly, suspects its clock, has a damaged file or is no
-// longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well: see
-// Warnings.
-func (c *Cluster) Ready() error {
-	err := c.checkServesReads()
-	if err == nil || c.life.Err() != nil || c.self.IsRemoved() {
-		return err
+// longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well.
+func (c *Cluster) Unready() []error {
+	if c.self.IsRemoved() {
+		return []error{c.self.RemovedError()}
+	}
+	if err := c.life.Err(); err != nil {
+		return []error{errtext.Private(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLog(err)), err.Error())}
+	}
+
+	// named is the ability whose fault says the same as err.
+	named, err := wire.AbilityClock, c.clocks.Warning(health.AnyRole)
+	if err == nil {
+		named, err = "", c.checkServesReads()
+	}
+	if err == nil {
+		named, err = wire.AbilityStore, c.health.Storage.CheckHang()
+	}
+	if err == nil {
+		return nil
 	}
 
 	assessment := c.health.Assess()
+	if !assessment.Active.Has(wire.AbilityNetwork) { // that fault names the cause
+		err = c.withNetworkCause(err)
+	}
+	reasons := []error{err}
 	for _, fault := range assessment.Active {
-		if fault.Reason != err.Error() {
-			err = fmt.Errorf("%w; and %v", err, assessment.Warning(fault))
+		if fault.Ability != named {
+			reasons = append(reasons, assessment.Warning(fault))
 		}
 	}
-
-	if assessment.Active.Has(wire.AbilityNetwork) { // that fault has named the cause
-		return err
-	}
-	return c.withNetworkCause(err)
+	return reasons
 }
 
 func (c *Cluster) checkServesReads() error {
-	if err := c.life.Err(); err != nil {
-		return errtext.Private(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLog(err)), err.Error())
-	}
-	if c.self.IsRemoved() {
-		return c.self.RemovedError()
-	}
-	if err := c.clocks.Warning(health.AnyRole); err != nil {
-		return err
-	}
 	if err := c.data.State.Damage(); err != nil {
 		return errtext.Private(cause.FileDamaged.Errorf("a file of the state is damaged: restore a backup"), err.Error())
 	}
-
 	if !c.participation.HasStarted() {
 		return c.startupCheckPendingError()
 	}
 	if err := c.backupCheck.err(); err != nil {
 		return err
 	}
-	if err := c.freshness.checkBounded(); err != nil {
-		return err
-	}
-	return c.health.Storage.CheckHang()
+	return c.freshness.checkBounded()
 }
 
 // startupCheckPendingError is for a node that has just started, and still waits for a majority to confirm that its data are not

@@ -32,17 +32,14 @@ func (m *Mesh) Fault() error {
 	return nil
 }
 
-// ValidityWarning returns the one of the Warnings that says that a certificate in use is not valid or expires soon, or "".
+// ValidityWarning says that a certificate in use is not valid or expires soon, or returns "".
 func (m *Mesh) ValidityWarning() string {
 	warning, _ := m.identity.Load().validity()
 	return warning
 }
 
-// Warnings returns the Fault, and what will become one unless the operator acts. It does no I/O.
+// Warnings returns what is wrong with the listener and with the files of the certificate. It does no I/O.
 func (m *Mesh) Warnings() (all []string) {
-	if warning := m.ValidityWarning(); warning != "" {
-		all = append(all, warning)
-	}
 	if m.hiddenOnLoopback() {
 		all = append(all, errLoopback.Error())
 	}

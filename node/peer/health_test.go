@@ -29,7 +29,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 				t.Errorf("got %q, want %q, and no path", text, want)
 			}
 		}
-		expect(n1.Warnings(), "(node-cert) expires on")
+		expect([]string{n1.ValidityWarning()}, "(node-cert) expires on")
 		expect(n1.Fault(), "<nil>")
 
 		time.Sleep(2 * time.Hour)
@@ -39,15 +39,15 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 
 		// A renewed certificate ends the warning.
 		ca.issue(t, "n1")
-		if _, err := n1.Reload(); err != nil || n1.Warnings() != nil {
-			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.Warnings())
+		if _, err := n1.Reload(); err != nil || n1.ValidityWarning() != "" {
+			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.ValidityWarning())
 		}
 
 		// An hour before the authority itself expires, the warning is about the authority.
 		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
 		ca.issue(t, "n1")
 		_, _ = n1.Reload()
-		expect(n1.Warnings(), "authority (node-ca) expires on")
+		expect([]string{n1.ValidityWarning()}, "authority (node-ca) expires on")
 	})
 }
 

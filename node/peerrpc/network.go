@@ -85,7 +85,7 @@ var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 type Profile struct {
 	Listed   []Peer            `cbor:"1,keyasint,omitempty"` // the setting node, as the next start would read it
 	Settings map[string]string `cbor:"2,keyasint,omitempty"` // the settings in use that voters usually share, by name
-	Warnings []string          `cbor:"3,keyasint,omitempty"` // about its certificates, its listener and its settings file
+	Warnings []string          `cbor:"3,keyasint,omitempty"` // from its own checks, such as those of its certificates
 	Notes    []string          `cbor:"4,keyasint,omitempty"` // what need not be a fault of the cluster, such as the error of one witness
 
 	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // what it has loaded

@@ -21,7 +21,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -35,6 +34,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/node/api"
@@ -55,9 +55,6 @@ type Config struct {
 	// CurrentTrust replaces Trust if that can change. It must return the same pointer until it does. It may be nil.
 	CurrentTrust func() *proof.Trust
 
-	// Warnings returns further warnings for /readyz, which strangers can read. It may be nil.
-	Warnings func() []string
-
 	// Pinned replaces the root zone by the keys and nodes of a local trust file: see resolver.Pinned. The field Trust then
 	// overrides no signers, and only the fields Now, TLS and CurrentTLS of Zone are used.
 	Pinned resolver.Trust
@@ -71,8 +68,7 @@ type Config struct {
 	Follow                         []registry.Country
 	FollowAll                      bool // replaces Follow by all that Server.Countries lists
 
-	HTTP            api.Config    // without Metrics
-	Role            string        // see api.ResolverConfig
+	HTTP            api.Config    // without Metrics; its Checks must include Server.Checks, which is the default
 	Deadline        time.Duration // see api.ResolverConfig
 	MissesPerSecond int           // see api.ResolverConfig
 }
@@ -100,7 +96,7 @@ type Server struct {
 	fetchLog *telemetry.FetchLog
 	fetches  *prometheus.CounterVec
 	mu       sync.Mutex
-	failing  map[registry.Country]string // the countries whose last fetch has failed, and how
+	failing  map[registry.Country]error // the countries whose last fetch has failed, and how
 }
 
 // Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
@@ -122,7 +118,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		c.CurrentTrust = func() *proof.Trust { return signers }
 	}
 
-	s = &Server{config: c, log: log, failing: map[registry.Country]string{}}
+	s = &Server{config: c, log: log, failing: map[registry.Country]error{}}
 	trust, err := s.openTrust()
 	if err != nil {
 		return nil, err
@@ -153,8 +149,11 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 
-	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
-		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge, Role: c.Role,
+	if c.HTTP.Checks == nil {
+		c.HTTP.Checks = s.Checks
+	}
+	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Deadline: c.Deadline,
+		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge,
 		Countries: s.countryCodes, Follows: c.follows()}, log)
 	if err != nil {
 		s.resolver.Close()
@@ -183,12 +182,6 @@ func (s *Server) openTrust() (_ resolver.Trust, err error) {
 
 // Metrics returns the registry behind /metrics, so that the caller can add its own.
 func (s *Server) Metrics() prometheus.Registerer { return s.config.HTTP.Metrics }
-
-// Ready returns what /readyz says: a warning or "", and why the resolver is not ready.
-func (s *Server) Ready() (warning string, _ error) {
-	warnings, err := s.health()
-	return strings.Join(warnings, "; "), err
-}
 
 // Run follows the root zone, syncs the cache every second, and deletes expired answers every hour, until ctx is done.
 func (s *Server) Run(ctx context.Context) {
@@ -254,37 +247,12 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 		result = "lie"
 	}
 	s.fetches.WithLabelValues(string(country), result).Inc()
-	s.failing[country] = fmt.Sprintf("country %s was %s when it was last asked%s", country, e.Kind, errtext.CauseSuffix(e))
+	s.failing[country] = cause.Of(e).Attach(
+		fmt.Errorf("country %s was %s when it was last asked%s", country, e.Kind, errtext.CauseSuffix(e)))
 }
 
 // evidence counts the files in evidence/. Files with a dot in their name, such as temporary ones, are not evidence.
 func (s *Server) evidence() int {
 	all, _ := os.ReadDir(filepath.Join(s.config.Data, string(resolver.Evidence)))
 	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
-}
-
-// health implements api.ResolverConfig.Health. A failing country is only a warning, because the others are still served.
-func (s *Server) health() ([]string, error) {
-	var warnings []string
-	if s.zone != nil {
-		// Probe the zone with a country that cannot exist. A valid zone answers Untrusted ("not listed"). Any other error
-		// means that the zone is missing or has expired.
-		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
-			return nil, zonewatch.WithCause(s.zone, err)
-		}
-		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.RefreshWarnings(s.zone)...)
-	}
-	if s.config.Warnings != nil {
-		warnings = append(warnings, s.config.Warnings()...)
-	}
-	if n := s.evidence(); n > 0 {
-		warnings = append(warnings, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", n))
-	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
-		warnings = append(warnings, s.failing[country])
-	}
-	return warnings, s.store.check()
 }

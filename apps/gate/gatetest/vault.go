@@ -86,7 +86,7 @@ func (v *Vault) Sibling() *gate.Gate {
 	g, err := gate.New(v.w.T.Context(), c)
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })
-	_, _ = g.Ready(v.w.T.Context()) // it has proved its provider before the test makes the registry fail
+	g.Checks(v.w.T.Context()) // it has proved its provider before the test makes the registry fail
 	v.w.settle()
 	return g
 }

@@ -262,7 +262,7 @@ func (d *Tracker) Recount(ctx context.Context) error {
 	return err
 }
 
-// Warnings returns the lines for gate.Gate.Ready.
+// Warnings returns the lines for gate.Gate.Checks.
 func (d *Tracker) Warnings() []string {
 	if n := d.count.Load(); n > 0 {
 		return []string{fmt.Sprintf(`damaged files: %d; "dcann gate file damaged" lists them`, n)}

@@ -283,7 +283,7 @@ func (o *Claim) lookForRival(ctx context.Context, bucket storage.Marker) error {
 	return nil
 }
 
-// Warnings returns the lines for gate.Gate.Ready.
+// Warnings returns the lines for gate.Gate.Checks.
 func (o *Claim) Warnings(ctx context.Context) (all []string) {
 	if err := o.knownHold(ctx); err != nil {
 		all = append(all, err.Error())

@@ -140,7 +140,7 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// Warnings returns the lines for gate.Gate.Ready. own is the provider's record.
+// Warnings returns the lines for gate.Gate.Checks. own is the provider's record.
 func (r *Reacceptor) Warnings(ctx context.Context, own *parties.Resolved) []string {
 	thefts := theftsOf(own.OrgKeyring)
 	if thefts == "" {

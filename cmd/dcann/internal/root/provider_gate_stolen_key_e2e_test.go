@@ -91,7 +91,8 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	}
 
 	warnings := func() string {
-		all, err := v.gate.Load().Ready(t.Context())
+		checks := v.gate.Load().Checks(t.Context())
+		all, err := checks.Warnings(), checks.Err()
 		f.check(err)
 		return strings.Join(all, "\n")
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -94,8 +95,8 @@ type Env struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	Listener *service.Service
-	Drain    service.Drain                              // begins at the signal to stop; the role's contexts end after it
-	Health   func() (warnings []string, notReady error) // what /readyz says; valid once Open has returned
+	Drain    service.Drain         // begins at the signal to stop; the role's contexts end after it
+	Checks   func() readiness.List // the server's whole list; valid once Open has returned
 
 	// Only the server of an organisation has these. The signer has a key id if the setting names one, or under Proved.
 	Signer     grant.Signer
@@ -116,13 +117,10 @@ type Parts struct {
 	// Close is called when Run and all handlers have returned.
 	Close func() error
 
-	// Ready returns why the server cannot do its work, or only a part of it. It must not block. Strangers see the
-	// texts unless the server is an organisation's, so they must name no file.
-	Ready func() (warnings []string, notReady error)
-	// OutlivesCache is set if the server is still needed while its resolver's cache is damaged. That is only a warning then.
-	OutlivesCache bool
-	// OutlivesSigner is the same for the time in which its key's ssh-agent does not sign.
-	OutlivesSigner bool
+	// Checks returns the role's own checks. It must not block.
+	Checks func() readiness.List
+	// FaultLevel is the level of a damaged cache, and of an ssh-agent that does not sign. Default: Fail.
+	FaultLevel readiness.Level
 	// Alive returns an error if the server hangs: see Kind.Watchdog.
 	Alive func() error
 	// Describe adds to the ready file, and to the log line "ready".
@@ -133,7 +131,7 @@ type Parts struct {
 	// ProbesAt returns the path, with a closing slash, below which the public address has livez and readyz. Default: /.
 	ProbesAt func() string
 	// OwnProbes is set if Public answers /livez, /readyz and /metrics itself. The common metrics are added to it.
-	// Public must then also fail /readyz during Env.Drain, and set Cache-Control on all its answers.
+	// Public must then answer /readyz from Env.Checks, and set Cache-Control on all its answers.
 	OwnProbes prometheus.Registerer
 }
 

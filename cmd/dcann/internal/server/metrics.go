@@ -5,6 +5,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
@@ -15,14 +16,12 @@ func (f *openServer) monitor(metrics prometheus.Registerer) {
 	_ = metrics.Register(collectors.NewGoCollector()) // a resolver has these two already
 	_ = metrics.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 
+	metrics.MustRegister(readiness.Metrics{Ready: "dcann_ready", Checks: f.checks})
 	metrics.MustRegister(prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
 		gauge := func(name, help string, value float64, labels prometheus.Labels) {
 			ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.GaugeValue, value)
 		}
 		gauge("dcann_build_info", "1, with the release that runs.", 1, prometheus.Labels{"version": f.Session.Version})
-		warnings, err := f.health()
-		gauge("dcann_ready", "1 if /readyz is 200.", OneIf(err == nil), nil)
-		gauge("dcann_warning", "1 if /readyz has a warning.", OneIf(len(warnings) > 0), nil)
 
 		free, _ := vfsutil.Free(s.Data()) // 0 after an error
 		gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(free), nil)

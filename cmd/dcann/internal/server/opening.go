@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -42,11 +43,11 @@ func (f *openServer) answerWhileOpening(ctx context.Context) {
 	}
 	defer l.Close()
 
-	starting := fmt.Errorf("the %s %w", f.kind.Name, ErrStarting)
-	h := probes{style: lines, server: f.describe(), health: func() ([]string, error) { return nil, starting }}
-	h.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	starting := fmt.Errorf("the %s %w", f.kind.Name, readiness.ErrStarting)
+	h := f.probes(readiness.Operator, nil, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		requestlog.Skip(w) // a scrape during the start
 		Text(w, http.StatusServiceUnavailable, starting.Error())
-	})
+	}))
+	h.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
 	_ = servePrivate(ctx, l, h, f.Log) // the server starts without these answers too
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
@@ -26,7 +27,8 @@ import (
 
 // Proved wraps the role of an organisation's server. It opens the role only once the organisation's proved record lists
 // the key, and answers 503 until then. It gives the role a resolver, and limits and counts the public requests. Of the
-// role's Parts it uses Public, Admin, Run, Close, Ready and Describe. The errors of Load are usage errors.
+// role's Parts it uses Public, Admin, Run, Close, Checks (required) and Describe.
+// The errors of Load are usage errors.
 func Proved(role Role) Role { return &proved{Role: role} }
 
 // Unwrap returns the role that Proved has wrapped.
@@ -80,8 +82,8 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 	env.traffic = telemetry.NewTransportMetrics(env.Resolver.Stats)
 	env.Metrics.MustRegister(env.traffic)
 
-	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))
-	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(env), Ready: p.ready,
+	p.waiting.Store(new(fmt.Errorf("the server %w", readiness.ErrStarting)))
+	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(env), Checks: p.checks,
 		Run: func(ctx context.Context) error { return p.run(ctx, env) },
 		Describe: func(r *Readiness) {
 			if parts := p.parts.Load(); parts != nil && parts.Describe != nil {
@@ -152,14 +154,12 @@ func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (p *proved) ready() (warnings []string, notReady error) {
-	switch parts := p.parts.Load(); {
-	case parts == nil:
-		return nil, *p.waiting.Load()
-	case parts.Ready != nil:
-		return parts.Ready()
+func (p *proved) checks() readiness.List {
+	parts := p.parts.Load()
+	if parts == nil {
+		return readiness.List{readiness.Fail.Check("key", *p.waiting.Load())}
 	}
-	return nil, nil
+	return append(parts.Checks(), readiness.Fail.Check("key"))
 }
 
 // run opens the role as soon as its key is proved, and runs it until ctx is done.

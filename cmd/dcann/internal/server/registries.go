@@ -183,14 +183,6 @@ func (r *Registries) follow(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// warning returns what is wrong with the root zone, or "".
-func (r *Registries) warning() string {
-	if r.zone == nil {
-		return ""
-	}
-	return zonewatch.Warning(r.zone)
-}
-
 // CacheDir returns the directory of the cached proofs.
 func (r *Registries) CacheDir() string { return string(r.cache) }
 

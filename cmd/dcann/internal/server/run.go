@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"runtime"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,6 +16,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/timeutil"
 )
@@ -55,7 +56,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	defer runtime.KeepAlive(process.Ballast(s.Session, s.kind.Ballast, memoryLimit))
 
 	f := &openServer{metrics: prometheus.NewRegistry()}
-	f.Env = &Env{Settings: s, Log: log, Metrics: f.metrics, Health: f.health}
+	f.Env = &Env{Settings: s, Log: log, Metrics: f.metrics, Checks: f.checks}
 	if err := f.load(); err != nil {
 		return err
 	}
@@ -191,36 +192,31 @@ func (f *openServer) startSignerProbe(ctx context.Context, work *group) {
 	})
 }
 
-func (f *openServer) health() (warnings []string, notReady error) {
-	if f.Drain.Begun() {
-		return nil, service.ErrStopping
+// checks returns the server's list: the checks of all servers, and those of its role.
+func (f *openServer) checks() readiness.List {
+	level := cmp.Or(f.parts.FaultLevel, readiness.Fail)
+	list := readiness.List{readiness.Fail.Check("serving", f.Drain.Err())}
+	if f.Registries != nil {
+		list = append(list, level.Check("cache", f.Registries.damage()), readiness.Warn.Texts("trust", f.Registries.file.Warnings()...))
+		list = append(list, zonewatch.Checks(f.Registries.zone, time.Now())...)
 	}
+	list = append(list, level.Check("signer", f.signers.err()))
+	if f.parts.Checks != nil {
+		list = append(list, f.parts.Checks()...)
+	}
+	if _, warns := f.Role.(Warner); warns {
+		list = append(list, readiness.Warn.Texts("settings", f.settingsWarnings...))
+	}
+	return append(list,
+		readiness.Warn.Texts("ca", f.networkWarnings()...),
+		readiness.Warn.Texts("certificate", f.Listener.Certificate().ValidityWarning()),
+		readiness.Warn.Texts("certificate-files", f.Listener.Certificate().ReloadWarning()))
+}
 
-	if f.parts.Ready != nil {
-		warnings, notReady = f.parts.Ready()
-	}
-	warnings = slices.Concat(warnings, f.settingsWarnings, f.networkWarnings()) // a copy, since the role may share its slice
-	warnings = append(warnings, f.Listener.Certificate().Warnings()...)
-
-	signErr := f.signers.err()
-	if signErr != nil && f.parts.OutlivesSigner {
-		warnings = append(warnings, signErr.Error())
-	} else if signErr != nil {
-		notReady = signErr
-	}
-	if f.Registries == nil {
-		return warnings, notReady
-	}
-
-	warnings = append(warnings, f.Registries.file.Warnings()...)
-	if zone := f.Registries.warning(); zone != "" {
-		warnings = append(warnings, zone)
-	}
-	damage := f.Registries.damage()
-	if damage != nil && f.parts.OutlivesCache {
-		return append(warnings, damage.Error()), notReady
-	}
-	return warnings, cmp.Or(damage, notReady)
+// probes returns a handler for the server's probes, which passes other requests to next.
+func (f *openServer) probes(to readiness.Audience, metrics, next http.Handler) readiness.Probes {
+	server := readiness.Server{Role: f.kind.Name, Version: f.Session.Version}
+	return readiness.Probes{Checks: f.checks, Audience: to, Server: server, Metrics: metrics, Next: next}
 }
 
 // public returns the handler of the public address. An organisation has no metrics there: they would tell strangers when
@@ -229,10 +225,11 @@ func (f *openServer) public() http.Handler {
 	h := f.parts.Public
 	switch {
 	case f.kind.Organisation != "":
-		h = f.org.confirmDomain(probes{style: brief, below: f.parts.ProbesAt, health: f.health, next: h})
+		probes := f.probes(readiness.StatusOnly, nil, h)
+		probes.Below = f.parts.ProbesAt
+		h = f.org.confirmDomain(probes)
 	case f.parts.OwnProbes == nil:
-		metrics := promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{})
-		h = probes{style: oneLine, server: f.describe(), health: f.health, metrics: metrics, next: h}
+		h = f.probes(readiness.Public, promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{}), h)
 	}
 	if f.parts.Front != nil {
 		h = f.parts.Front(h)
@@ -250,8 +247,7 @@ func (f *openServer) listenPrivately(ctx context.Context, work *group) error {
 		if next == nil {
 			next = http.NotFoundHandler()
 		}
-		h := probes{style: lines, server: f.describe(), health: f.health, metrics: metrics, next: next}
-		work.run(func() error { return servePrivate(ctx, l, h, f.Log) })
+		work.run(func() error { return servePrivate(ctx, l, f.probes(readiness.Operator, metrics, next), f.Log) })
 	}
 
 	if path := f.socket(); path != "" {
@@ -293,7 +289,7 @@ func (f *openServer) watch(ctx context.Context) error {
 	ready := false
 	for pause := 10 * time.Millisecond; timeutil.Sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
 		f.Registries.checkCache()
-		switch _, err := f.health(); {
+		switch err := f.checks().Err(); {
 		case errors.Is(err, service.ErrStopping): // planned, so no warning
 		case err == nil && !ready:
 			said = ""
@@ -301,7 +297,7 @@ func (f *openServer) watch(ctx context.Context) error {
 			if err := f.announce(); err != nil {
 				return err // nobody would learn that the server is ready
 			}
-		case err != nil && !errors.Is(err, ErrStarting) && err.Error() != said:
+		case err != nil && !errors.Is(err, readiness.ErrStarting) && err.Error() != said:
 			said = err.Error()
 			ready = false
 			f.Log.Warn("not ready", "why", err)

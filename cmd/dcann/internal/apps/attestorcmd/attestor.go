@@ -26,6 +26,7 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -274,5 +275,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}))
 
 	return &server.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
-		Ready: func() ([]string, error) { return r.secret.Warnings("oidc-client-secret-file"), handler.NotReady() }}, nil
+		Checks: func() readiness.List {
+			return readiness.List{
+				readiness.Fail.Check("attesting", handler.NotReady()),
+				readiness.Warn.Texts("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
+			}
+		}}, nil
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -169,26 +170,25 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}))
 
 	return &server.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
-		Ready: func() ([]string, error) { return health(c.Status()) },
+		Checks: func() readiness.List { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()
 			return rows.Close()
 		}}, nil
 }
 
-func health(s coalition.Status) (warnings []string, notReady error) {
-	if s.Problem != "" {
-		notReady = errors.New(s.Problem)
-	}
-	if s.Failure != "" {
-		warnings = append(warnings, s.Failure)
-	}
+func checks(s coalition.Status) readiness.List {
+	var vaults []string
 	for provider, gate := range s.Gates {
 		if gate.Problem != "" {
-			warnings = append(warnings, program.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
+			vaults = append(vaults, program.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
 		}
 	}
-	return warnings, notReady
+	return readiness.List{
+		readiness.Fail.Texts("record", s.Problem),
+		readiness.Warn.Texts("count", s.Failure),
+		readiness.Warn.Texts("vaults", vaults...),
+	}
 }
 
 // providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.

@@ -61,7 +61,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		after := func(d time.Duration, warning, value string) {
 			t.Helper()
 			time.Sleep(d)
-			if warnings, notReady := c.Ready(); strings.Join(warnings, "; ") != warning || notReady != nil {
+			if warnings, notReady := c.Checks().Warnings(), c.Checks().Err(); strings.Join(warnings, "; ") != warning || notReady != nil {
 				t.Errorf("warnings %q, not ready: %v: expected %q", warnings, notReady, warning)
 			}
 			page := httptest.NewRecorder()

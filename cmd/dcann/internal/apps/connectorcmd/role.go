@@ -1,7 +1,6 @@
 package connectorcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -22,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 )
@@ -76,10 +76,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	return &server.Parts{Public: check.guard(c.Public), Admin: admin,
-		Ready: func() ([]string, error) {
-			warnings, err := c.Ready()
-			return warnings, cmp.Or(err, check.err())
-		},
+		Checks: func() readiness.List { return append(c.Checks(), readiness.Fail.Check("rollback", check.err())) },
 		Describe: func(ready *server.Readiness) {
 			ready.Issuer = config.URL
 			ready.API = "http://" + listener.Addr().String()

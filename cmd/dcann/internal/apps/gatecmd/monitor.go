@@ -1,7 +1,6 @@
 package gatecmd
 
 import (
-	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -43,8 +43,7 @@ type monitor struct {
 
 // health is the result of one look at a gate.
 type health struct {
-	notReady error
-	warnings []string
+	checks   readiness.List
 	inodes   inodes
 	reserved string // the path of the issuer, or "/" until that is known, and dcann/
 	at       time.Time
@@ -59,21 +58,14 @@ func newMonitor(env *server.Env) *monitor {
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "dcann_gate_request_seconds",
 			Help: "Time until the last byte of an answer.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9)}, []string{"route"}),
 	}
-	starting := fmt.Errorf("the gate %w", server.ErrStarting)
-	m.health.Store(&health{notReady: starting, reserved: "/" + vault.PathReserved, at: time.Now()})
+	m.health.Store(&health{reserved: "/" + vault.PathReserved, at: time.Now()})
 
 	gauge := func(name, help string, value func() float64) {
 		env.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
 	env.Metrics.MustRegister(m.requests, m.seconds, inodeCollector(func() inodes { return m.health.Load().inodes }))
-	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 {
-		_, err := env.Health()
-		return server.OneIf(err == nil)
-	})
-	gauge("dcann_gate_warnings", "Warnings that /readyz gives.", func() float64 {
-		warnings, _ := env.Health()
-		return float64(len(warnings))
-	})
+	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 { return server.OneIf(env.Checks().Err() == nil) })
+	gauge("dcann_gate_warnings", "Warnings that /readyz gives.", func() float64 { return float64(len(env.Checks().Warnings())) })
 	if cert := env.Listener.Certificate(); cert != nil {
 		gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
 			func() float64 { return float64(cert.Expires().Unix()) })
@@ -98,16 +90,11 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	asking, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	old := m.health.Load()
-	h := &health{reserved: old.reserved}
-	h.warnings, h.notReady = g.Ready(asking)
+	h := &health{reserved: old.reserved, checks: g.Checks(asking), inodes: scarcestInodes(m.dirs)}
 	if ctx.Err() != nil {
 		return
 	}
-
-	h.inodes = scarcestInodes(m.dirs)
-	if h.inodes.low() {
-		h.warnings = append(h.warnings, inodeWarning)
-	}
+	h.checks = append(h.checks, readiness.Warn.If("inodes", h.inodes.low(), inodeWarning))
 
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
 		h.reserved = issuer.Path + vault.PathReserved
@@ -115,17 +102,21 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	h.at = time.Now()
 	m.health.Store(h)
 
-	for _, warning := range h.warnings {
-		if !slices.Contains(old.warnings, warning) {
+	for _, warning := range h.checks.Warnings() {
+		if !slices.Contains(old.checks.Warnings(), warning) {
 			log.Warn("the gate is degraded", "why", warning)
 		}
 	}
 }
 
-// ready returns the result of the last look.
-func (m *monitor) ready() (warnings []string, notReady error) {
-	h := m.health.Load()
-	return h.warnings, cmp.Or(m.stuck(), h.notReady)
+// checks returns the result of the last look.
+func (m *monitor) checks() readiness.List {
+	last := m.health.Load().checks
+	err := m.stuck()
+	if err == nil && last == nil {
+		err = fmt.Errorf("the gate %w", readiness.ErrStarting)
+	}
+	return append(readiness.List{readiness.Fail.Check("responsive", err)}, last...)
 }
 
 // stuck returns an error if the last look at the gate has not ended in time, as when its disk hangs.

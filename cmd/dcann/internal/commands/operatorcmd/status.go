@@ -181,7 +181,6 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		_ = program.PrintLine(w, "survives the loss of any one machine: %s", program.Visible(answer))
 	}
 
-	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own health faults
 	for _, n := range o.Nodes {
 		if n.Unreachable != "" {
 			_ = program.PrintLine(w, "%s", program.Visible(n.Unreachable))
@@ -194,7 +193,6 @@ func writeFindings(w io.Writer, o wire.Overview) {
 			if s.Fitness == wire.Unable {
 				grade = "unable to lead"
 			}
-			warnings = slices.DeleteFunc(warnings, func(text string) bool { return text == "this node is "+grade+": "+s.Reason })
 			if s != n.Lacks {
 				_ = program.PrintLine(w, "%s", program.Visible(n.Name+" is "+grade+": "+s.Reason))
 			}
@@ -211,7 +209,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 	if len(o.SilentWitnesses) > 0 {
 		_ = program.PrintLine(w, "silent witnesses: %s", program.Visible(strings.Join(o.SilentWitnesses, ", ")))
 	}
-	for _, warning := range warnings {
+	for _, warning := range o.Warnings {
 		_ = program.PrintLine(w, "WARNING: %s", program.Visible(warning))
 	}
 	for _, note := range o.Notes {

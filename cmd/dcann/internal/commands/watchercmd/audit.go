@@ -111,7 +111,7 @@ func (r *auditorRole) Load(s *server.Settings) (err error) {
 
 func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
 	r.Env = env
-	r.readiness.isAuditor = true
+	r.watched.isAuditor = true
 	if r.urls == "" {
 		return r.auditCountries(ctx)
 	}
@@ -126,7 +126,7 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 		return nil, err
 	}
 	a.auditor = r.newAuditor(r.trust, nodes)
-	r.readiness.watch("", a.auditor.Progress)
+	r.watched.watch("", a.auditor.Progress)
 
 	parts := new(server.Parts)
 	var w *witness.Witness
@@ -235,7 +235,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			return program.ConfigError(err)
 		}
 
-		a.readiness.setAudit(a.country, lastAudit{cause: causeOf(err), err: err, lost: a.loss.Entries})
+		a.watched.setAudit(a.country, lastAudit{cause: causeOf(err), err: err, lost: a.loss.Entries})
 		var trouble *string
 		if err != nil {
 			trouble = new(err.Error())

@@ -30,8 +30,9 @@ type cosigning struct {
 	file    *pemfile.Watched[*proof.Trust] // nil under a root zone
 	refused atomic.Pointer[error]          // why the file's new content is not in use
 
-	*server.Env // set by Open
-	readiness   readiness
+	*server.Env              // set by Open
+	following   *zoneWitness // nil with a trust file
+	watched     watchedLogs
 	budget      auditstore.Budget // of an auditor's states
 }
 
@@ -68,7 +69,7 @@ var logDirs = strings.Repeat("[0-9a-f]", 8) + "*"
 
 // tookUp records that the witness cosigns these logs, each of which has its directory by now.
 func (p *cosigning) tookUp(trust *proof.Trust) {
-	p.readiness.setLogs(trust)
+	p.watched.setLogs(trust)
 	if p.cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {
 		p.MarkStarted()
 	}
@@ -91,7 +92,7 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		return nil, nil, err
 	}
 	p.tookUp(c.Trust)
-	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.readiness.collect))
-	return w, &server.Parts{Public: w.Handler(), Ready: p.readyWithTrust,
+	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.watched.collect))
+	return w, &server.Parts{Public: w.Handler(), Checks: p.checks,
 		Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
 }

@@ -56,7 +56,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
 				running.(*auditing).auditor.SetRegistry(trust, nodes)
 			} else {
-				p.readiness.watch(c.Code, a.auditor.Progress)
+				p.watched.watch(c.Code, a.auditor.Progress)
 				work.Go(func() { _ = a.follow(ctx) }) // it reports its errors
 				work.Go(func() { a.reportRegularly(ctx) })
 			}
@@ -108,7 +108,7 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 
 	p.Metrics.MustRegister(zonewatch.Metrics(z.follower))
 	parts.Public = z.onceAssigned(parts.Public)
-	parts.Ready = z.ready
+	p.following = z
 	parts.Run = z.start(ctx)
 	return parts, nil
 }
@@ -182,20 +182,6 @@ func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-func (z *zoneWitness) ready() (warnings []string, notReady error) {
-	if z.assigned.Load() == nil {
-		return nil, zonewatch.WithCause(z.follower, errNoZone)
-	}
-	warnings, notReady = z.cosigning.ready()
-	if z.unused.Load() {
-		warnings = append(warnings, unusedKey)
-	}
-	if warning := zonewatch.Warning(z.follower); warning != "" {
-		warnings = append(warnings, warning)
-	}
-	return warnings, notReady
 }
 
 // cosign has a witness cosign these logs from now on.

@@ -46,7 +46,7 @@ func causeOf(err error) string {
 	return ownFiles
 }
 
-func (r *readiness) collect(ch chan<- prometheus.Metric) {
+func (r *watchedLogs) collect(ch chan<- prometheus.Metric) {
 	for country, a := range r.lastAudits() {
 		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.progress.Audited), string(country))
 		ch <- prometheus.MustNewConstMetric(recheckedMetric, prometheus.GaugeValue, float64(a.progress.Rechecked), string(country))

@@ -8,7 +8,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
-	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -58,13 +57,4 @@ func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) erro
 		p.tookUp(trust)
 		p.Log.Info("using the new trust file", "logs", len(trust.Logs()))
 	})
-}
-
-// readyWithTrust is ready, with the warnings about the trust file.
-func (p *cosigning) readyWithTrust() ([]string, error) {
-	warnings, notReady := p.ready()
-	if refused := p.refused.Load(); refused != nil {
-		warnings = append(warnings, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(*refused))
-	}
-	return append(warnings, p.file.Warnings("trust")...), notReady
 }

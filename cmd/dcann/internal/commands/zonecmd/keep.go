@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -206,7 +207,7 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 			_ = k.sign(ctx, env.Log) // it is logged, and tried again
 		}
 	}
-	return &server.Parts{Public: k.handler(), Ready: k.ready,
+	return &server.Parts{Public: k.handler(), Checks: k.checks,
 		Run: server.Runs(func(ctx context.Context) { process.Every(ctx, lookEvery, look) }),
 		Describe: func(ready *server.Readiness) {
 			if ready.HTTP != "" {
@@ -281,11 +282,11 @@ func (k *keeper) sign(ctx context.Context, log *slog.Logger) error {
 	return err
 }
 
-func (k *keeper) ready() (warnings []string, notReady error) {
+func (k *keeper) checks() readiness.List {
 	if err := *k.failure.Load(); err != nil {
-		return nil, errors.New("the root zone cannot be signed: " + errtext.CauseOrLog(err))
+		return readiness.List{readiness.Fail.Texts("signing", "the root zone cannot be signed: "+errtext.CauseOrLog(err))}
 	}
-	return k.memory.Zone().Warnings(k.now()), nil
+	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.Texts("zone-expiry", k.memory.Zone().Warnings(k.now())...)}
 }
 
 func (k *keeper) handler() http.Handler {

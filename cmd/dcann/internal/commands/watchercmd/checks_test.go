@@ -31,8 +31,8 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	} {
 		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
 		p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
-		p.readiness.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
-		warnings, err := p.ready()
+		p.watched.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
+		warnings, err := ready(p)
 		if got := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(got, c.wantText) {
 			t.Errorf("%v: %s: expected ready to be %t, and %q", c.failure, got, c.ready, c.wantText)
 		}
@@ -67,23 +67,23 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 // The loop in docs/upgrading.md waits until no warning has the word "replaying", or names the operator's country.
 func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 	p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
-	p.readiness.isAuditor = true
-	p.readiness.logs = []proof.Log{{Country: "xa"}, {Country: "xb"}}
-	p.readiness.probed = time.Now().Add(time.Hour) // these logs have no directories to probe
+	p.watched.isAuditor = true
+	p.watched.logs = []proof.Log{{Country: "xa"}, {Country: "xb"}}
+	p.watched.probed = time.Now().Add(time.Hour) // these logs have no directories to probe
 
-	for _, log := range p.readiness.logs {
-		if warnings, err := p.ready(); err != nil || !strings.Contains(fmt.Sprint(warnings), "replaying") {
+	for _, log := range p.watched.logs {
+		if warnings, err := ready(p); err != nil || !strings.Contains(fmt.Sprint(warnings), "replaying") {
 			t.Errorf("before the audit of %s: got %q and %v, want a warning", log.Country, warnings, err)
 		}
-		p.readiness.setAudit(log.Country, lastAudit{})
+		p.watched.setAudit(log.Country, lastAudit{})
 	}
-	if warnings, err := p.ready(); err != nil || warnings != nil {
+	if warnings, err := ready(p); err != nil || warnings != nil {
 		t.Errorf("after all audits: got %q and %v, want no warning", warnings, err)
 	}
 
 	for _, cause := range []string{unreachable, brokenRules, laterRelease} {
-		p.readiness.setAudit("xa", lastAudit{cause: cause})
-		if warnings, err := p.ready(); err != nil || !strings.Contains(fmt.Sprint(warnings), "country xa ") {
+		p.watched.setAudit("xa", lastAudit{cause: cause})
+		if warnings, err := ready(p); err != nil || !strings.Contains(fmt.Sprint(warnings), "country xa ") {
 			t.Errorf("after a failed audit: got %q and %v, want a warning that names the country", warnings, err)
 		}
 	}
@@ -92,26 +92,28 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 // A rebuild can take hours, and no audit ends meanwhile. So /readyz and the metrics follow the auditor's activity.
 func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
 	p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
-	p.readiness.isAuditor = true
+	p.watched.isAuditor = true
 	activity := auditor.Confirming
-	p.readiness.watch("xa", func() auditor.Progress { return auditor.Progress{Activity: activity} })
+	p.watched.watch("xa", func() auditor.Progress { return auditor.Progress{Activity: activity} })
 
-	warnings, err := p.ready()
+	warnings, err := ready(p)
 	if text := fmt.Sprint(warnings); err != nil || !strings.Contains(text, "country xa seems to break a rule") {
 		t.Errorf("while it confirms after a start: got %s and %v, want a warning that names the country", text, err)
 	}
-	if cause := p.readiness.lastAudits()["xa"].cause; cause != suspected {
+	if cause := p.watched.lastAudits()["xa"].cause; cause != suspected {
 		t.Errorf("while it confirms: the metric has the cause %q, want %q", cause, suspected)
 	}
 
-	p.readiness.setAudit("xa", lastAudit{})
+	p.watched.setAudit("xa", lastAudit{})
 	activity = auditor.Replaying
-	if warnings, err := p.ready(); err != nil || !strings.Contains(fmt.Sprint(warnings), "replaying") {
+	if warnings, err := ready(p); err != nil || !strings.Contains(fmt.Sprint(warnings), "replaying") {
 		t.Errorf("while it rebuilds: got %q and %v, want a warning", warnings, err)
 	}
 
 	activity = 0
-	if warnings, err := p.ready(); err != nil || warnings != nil {
+	if warnings, err := ready(p); err != nil || warnings != nil {
 		t.Errorf("afterwards: got %q and %v, want no warning", warnings, err)
 	}
 }
+
+func ready(p *cosigning) (warnings []string, _ error) { return p.checks().Warnings(), p.checks().Err() }

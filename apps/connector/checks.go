@@ -1,14 +1,15 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -16,32 +17,45 @@ import (
 
 const healthEvery = 5 * time.Second
 
-// health checks the store and the company's record. Only a store failure makes the connector not ready, because a
-// company that cannot sign anyone in must still receive revocations.
-type health struct {
-	config Config
+// Checks returns the connector's checks. Only its store can fail, because a company that cannot sign anyone in must still
+// receive revocations.
+func (c *Connector) Checks() readiness.List {
+	var webhooks []string
+	hooks := c.Webhooks.Stats()
+	for _, a := range c.Store.Applications() {
+		if hooks[a.ID].Failing {
+			webhooks = append(webhooks, fmt.Sprintf("the webhook of the application %s keeps failing: %s", a.ID, hooks[a.ID].Cause))
+		}
+	}
+	vaults := c.News.Stats().VaultsFailing
+	last := cmp.Or(c.health.last.Load(), new(healthResult))
 
-	mu       sync.Mutex
-	warnings []string
-	notReady error
+	return readiness.List{
+		readiness.Fail.Check("store", last.storeErr),
+		readiness.Warn.Texts("storage", last.storeWarnings...),
+		readiness.Warn.If("sign-in", last.record != "", "nobody can sign in: "+last.record),
+		readiness.Warn.If("vaults", vaults > 0,
+			fmt.Sprintf("the news of %d of the customers' vaults cannot be read: %s", vaults, c.News.VaultCauses())),
+		readiness.Warn.Texts("webhooks", webhooks...),
+	}
 }
 
-func (h *health) last() (warnings []string, notReady error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return slices.Clone(h.warnings), h.notReady
+// health checks the store and the company's record in the background.
+type health struct {
+	config Config
+	last   atomic.Pointer[healthResult]
+}
+
+type healthResult struct {
+	storeWarnings []string
+	storeErr      error
+	record        string
 }
 
 func (h *health) run(ctx context.Context) {
 	for again := true; again; again = timeutil.Sleep(ctx, healthEvery) {
-		warnings, notReady := h.store(ctx)
-		if why := h.record(ctx); why != "" {
-			warnings = append(warnings, "nobody can sign in: "+why)
-		}
-		h.mu.Lock()
-		h.warnings = warnings
-		h.notReady = notReady
-		h.mu.Unlock()
+		warnings, err := h.store(ctx)
+		h.last.Store(&healthResult{warnings, err, h.record(ctx)})
 	}
 }
 

@@ -2,7 +2,6 @@ package watchercmd
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -12,16 +11,17 @@ import (
 
 	"github.com/dcann/dcann/federation/auditor"
 	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// readiness answers /readyz for a witness or an auditor. It is 503 if the fault is the cosigner's own, and 200 with a
-// warning if it is a log's. Anybody may ask, so the answer names no file. It is safe for concurrent use.
-type readiness struct {
+// watchedLogs is what the checks of a witness or an auditor know of its logs. It is safe for concurrent use.
+type watchedLogs struct {
 	isAuditor bool // set before the server starts
 
 	mu     sync.Mutex
@@ -38,14 +38,14 @@ type readiness struct {
 // probeEvery limits the writes that strangers can cause.
 const probeEvery = time.Second
 
-func (r *readiness) setLogs(trust *proof.Trust) {
+func (r *watchedLogs) setLogs(trust *proof.Trust) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.logs = trust.Logs()
 }
 
 // watch adds the auditor of a country.
-func (r *readiness) watch(country registry.Country, progress func() auditor.Progress) {
+func (r *watchedLogs) watch(country registry.Country, progress func() auditor.Progress) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.progress == nil {
@@ -63,7 +63,7 @@ type lastAudit struct {
 	progress auditor.Progress // at present; set by lastAudits
 }
 
-func (r *readiness) setAudit(country registry.Country, a lastAudit) {
+func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.audits == nil {
@@ -73,7 +73,7 @@ func (r *readiness) setAudit(country registry.Country, a lastAudit) {
 }
 
 // lastAudits returns the last audit of each log. Confirming a suspicion can take hours, so it counts as a result meanwhile.
-func (r *readiness) lastAudits() map[registry.Country]lastAudit {
+func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	audits := map[registry.Country]lastAudit{}
@@ -93,50 +93,76 @@ func (r *readiness) lastAudits() map[registry.Country]lastAudit {
 	return audits
 }
 
-func (p *cosigning) ready() (warnings []string, _ error) {
-	r := &p.readiness
+// checks returns the checks of a witness or an auditor. Its own faults fail, and those of a log warn. They name no file.
+func (p *cosigning) checks() readiness.List {
+	r := &p.watched
 	r.mu.Lock()
 	logs := r.logs
 	r.mu.Unlock()
 	audits := r.lastAudits()
 
+	var forks []string
 	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
 	for _, log := range logs {
 		dir := witness.Dir(filepath.Join(p.Service.Data, wire.OriginHash(log.Origin)))
 		if _, forked := dir.Evidence(audit.Fork); forked {
-			warnings = append(warnings, "the log "+log.Origin+" has forked, and the evidence is kept")
+			forks = append(forks, "the log "+log.Origin+" has forked, and the evidence is kept")
 		}
 		dirs = append(dirs, dir)
 	}
-	if err := p.probe(dirs); err != nil {
-		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: " + errtext.CauseOrLog(err))
+	diskErr := p.probe(dirs)
+	refused := *cmp.Or(p.refused.Load(), new(error))
+
+	z := cmp.Or(p.following, new(zoneWitness))
+	var noZone error
+	if z.follower != nil && z.assigned.Load() == nil {
+		noZone = zonewatch.WithCause(z.follower, errNoZone)
 	}
 
-	if r.isAuditor && (awaitsFirstAudit(logs, audits) || isRebuilding(audits)) {
-		warnings = append(warnings, "the auditor is still replaying a log, and does not cosign it yet")
+	list := append(zonewatch.Checks(z.follower, time.Now()),
+		readiness.Fail.Check("zone", noZone),
+		readiness.Warn.If("zone-key", z.unused.Load(), unusedKey),
+		readiness.Fail.If("disk", diskErr != nil,
+			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.CauseOrLog(diskErr)),
+		readiness.Warn.Texts("fork", forks...),
+		readiness.Warn.If("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(refused)),
+		readiness.Warn.Texts("trust", p.file.Warnings("trust")...))
+	if !r.isAuditor {
+		return list
 	}
+	return append(list,
+		readiness.Warn.If("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
+			"the auditor is still replaying a log, and does not cosign it yet"),
+		readiness.Warn.Texts("audit", describeAudits(audits, unreachable, brokenRules, suspected, laterRelease)...),
+		readiness.Fail.Texts("audit-files", describeAudits(audits, ownFiles)...))
+}
 
+// describeAudits returns a sentence for each audit that has failed with one of the causes.
+func describeAudits(audits map[registry.Country]lastAudit, causes ...string) (texts []string) {
 	for _, country := range slices.Sorted(maps.Keys(audits)) {
-		name := "the registry"
-		if country != "" {
-			name = "country " + string(country)
-		}
-		why := errtext.CauseSuffix(audits[country].err)
-		switch audits[country].cause {
-		case unreachable:
-			warnings = append(warnings, name+" does not serve its log now"+why)
-		case brokenRules:
-			warnings = append(warnings, name+" fails the audit: the auditor's output says why")
-		case suspected:
-			warnings = append(warnings, name+" seems to break a rule: the auditor is replaying its log to confirm that, "+
-				"and does not cosign it meanwhile")
-		case laterRelease:
-			warnings = append(warnings, name+" runs a later release: upgrade the auditor")
-		case ownFiles:
-			return nil, errors.New("the auditor cannot use its files for " + name + cmp.Or(why, ": its output says why"))
+		if a := audits[country]; slices.Contains(causes, a.cause) {
+			texts = append(texts, a.describe(country))
 		}
 	}
-	return warnings, nil
+	return texts
+}
+
+func (a lastAudit) describe(country registry.Country) string {
+	name := "the registry"
+	if country != "" {
+		name = "country " + string(country)
+	}
+	switch a.cause {
+	case unreachable:
+		return name + " does not serve its log now" + errtext.CauseSuffix(a.err)
+	case brokenRules:
+		return name + " fails the audit: the auditor's output says why"
+	case suspected:
+		return name + " seems to break a rule: the auditor is replaying its log to confirm that, and does not cosign it meanwhile"
+	case laterRelease:
+		return name + " runs a later release: upgrade the auditor"
+	}
+	return "the auditor cannot use its files for " + name + cmp.Or(errtext.CauseSuffix(a.err), ": its output says why")
 }
 
 // awaitsFirstAudit reports whether one of the logs has had no audit since the start. A rolling upgrade waits for that audit.
@@ -162,7 +188,7 @@ func isRebuilding(audits map[registry.Country]lastAudit) bool {
 
 // probe writes a file into each directory, unless it has just done so. It logs the first failure of a series.
 func (p *cosigning) probe(dirs []witness.Dir) error {
-	r := &p.readiness
+	r := &p.watched
 	r.probing.Lock()
 	defer r.probing.Unlock()
 	if time.Since(r.probed) < probeEvery {

@@ -1,0 +1,102 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/readiness"
+)
+
+// A gate keeps its data in a database, and its files possibly in a bucket or at an upstream (a storage server behind the
+// gate). Each of these servers is checked at most once per checkEvery, because a bucket charges for requests.
+const (
+	checkEvery   = 10 * time.Second
+	checkTimeout = 5 * time.Second
+)
+
+// Checks runs the gate's checks, which do I/O. They fail if the gate cannot answer any request, or cannot store a revocation,
+// and the list then ends early. With warnings holders can still revoke, so the gate should stay in service.
+// The texts are for the operator: they can name internal addresses.
+func (g *Gate) Checks(ctx context.Context) readiness.List {
+	journalWarnings, err := g.guard.Check(ctx)
+	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.Held()))}
+	if list.Err() != nil {
+		return list
+	}
+
+	p, err := g.provider.Record(ctx)
+	if err == nil && p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved != nil {
+		err = p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved
+	}
+	if err != nil {
+		err = g.parties.WithCause(g.provider.ID, err)
+	}
+	if g.provider.Identity() == nil {
+		return append(list, readiness.Fail.Check("record", err))
+	}
+
+	var credential []string
+	if g.config.Upstream != nil {
+		credential = g.config.Upstream.Warnings()
+	}
+	return append(list,
+		readiness.Fail.Check("record"),
+		readiness.Warn.Texts("journal", journalWarnings...),
+		readiness.Warn.Check("record-proof", err),
+		readiness.Warn.If("rotation-keys", g.RotationKeysChanged(), parties.RotationWarning),
+		readiness.Warn.Texts("damage", g.damages.Warnings()...),
+		readiness.Warn.Texts("storage", g.health.check(ctx, g.config, g.now())...),
+		readiness.Warn.Texts("ownership", g.ownership.Warnings(ctx)...),
+		readiness.Warn.Texts("acceptances", g.reacceptor.Warnings(ctx, p)...),
+		readiness.Warn.Texts("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
+		readiness.Warn.Texts("upstream-auth", credential...),
+		readiness.Warn.If("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
+		readiness.Warn.If("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
+}
+
+// storeHealth checks the database, the bucket and the upstream for Gate.Checks, and caches the warnings.
+type storeHealth struct {
+	upstream files.UpstreamFolders
+
+	mu        sync.Mutex // held during a check, so that concurrent callers share its result
+	checkedAt time.Time
+	warnings  []string
+}
+
+func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if now.Sub(h.checkedAt).Abs() >= checkEvery {
+		h.checkedAt = now
+		h.warnings = slices.Concat(
+			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication"),
+			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve, so files cannot be read or stored"),
+			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve, so files cannot be read or stored"))
+	}
+	return h.warnings
+}
+
+// checkStore returns the store's warnings, or failureWarning with the cause if the check fails.
+func checkStore(ctx context.Context, store any, log *slog.Logger, failureWarning string) []string {
+	checker, ok := store.(storage.Checker)
+	if !ok {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	warnings, err := checker.Check(ctx)
+	if err != nil {
+		log.Error("the check of a store failed", "error", err)
+		return []string{failureWarning + ": " + err.Error()}
+	}
+	return warnings
+}

@@ -1,0 +1,147 @@
+// Package readiness turns a server's list of named checks into the responses of /readyz, and into metrics.
+//
+// Each server has one function that returns its [List]. Anybody can make that function run, so it must be cheap and never block.
+// A server with slow checks runs them in the background, and returns their last results.
+package readiness
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/internal/errtext"
+)
+
+// ErrStarting is the problem of a check that has no result yet. It is not logged.
+var ErrStarting = errors.New("is starting")
+
+// Level says what a check's problems mean for the server.
+type Level string
+
+// The levels.
+const (
+	Note Level = "note" // it may be intended
+	Warn Level = "warn" // the server stays in service, but needs its operator
+	Fail Level = "fail" // the server must get no requests
+)
+
+// Check is a named condition, with what is wrong with it at present.
+type Check struct {
+	Name     string // stable, and unique in its list: operators alert on it
+	Level    Level
+	Problems []error // strangers can read their texts, except at an organisation: hosts and paths go in errtext.Private
+	OwnAlert bool    // another metric shows the problems, so dcann_warning does not
+}
+
+// Check returns a check of this level. Its problems are the errors that are not nil.
+func (l Level) Check(name string, errs ...error) Check {
+	problems := slices.DeleteFunc(slices.Clone(errs), func(err error) bool { return err == nil })
+	return Check{Name: name, Level: l, Problems: problems}
+}
+
+// Texts is Check for problems without a cause code. It ignores empty texts.
+func (l Level) Texts(name string, texts ...string) Check {
+	c := l.Check(name)
+	for _, text := range texts {
+		if text != "" {
+			c.Problems = append(c.Problems, errors.New(text))
+		}
+	}
+	return c
+}
+
+// If returns a check that has the problem text if wrong is true.
+func (l Level) If(name string, wrong bool, text string) Check {
+	if !wrong {
+		return l.Check(name)
+	}
+	return l.Texts(name, text)
+}
+
+// WithOwnAlert returns c with OwnAlert set.
+func (c Check) WithOwnAlert() Check {
+	c.OwnAlert = true
+	return c
+}
+
+// List is the checks of a server. The first one that fails gives the reason why the server is not ready.
+type List []Check
+
+// Err returns why the server is not ready, or nil.
+func (l List) Err() error {
+	for _, c := range l {
+		if c.Level == Fail && len(c.Problems) > 0 {
+			return Join(c.Problems)
+		}
+	}
+	return nil
+}
+
+// Join returns one sentence that wraps all problems, or nil.
+func Join(problems []error) (all error) {
+	for i, err := range problems {
+		if i > 0 {
+			err = fmt.Errorf("%w; and %w", all, err)
+		}
+		all = err
+	}
+	return all
+}
+
+// ForOperator returns the texts of the problems of a level, with their private details.
+func (l List) ForOperator(level Level) (texts []string) {
+	for _, c := range l {
+		for _, err := range c.Problems {
+			if c.Level == level {
+				texts = append(texts, strings.ToValidUTF8(errtext.Full(err), "?")) // they travel between nodes
+			}
+		}
+	}
+	return texts
+}
+
+// Warnings returns the texts of the problems of the level Warn.
+func (l List) Warnings() (texts []string) {
+	for _, f := range l.Findings() {
+		if f.Level == Warn {
+			texts = append(texts, f.Text)
+		}
+	}
+	return texts
+}
+
+// Metrics collects dcann_check, dcann_warning, and a gauge that says whether the server is ready.
+type Metrics struct {
+	Ready  string // the name of that gauge
+	Checks func() List
+}
+
+// Describe implements prometheus.Collector. It describes nothing, because that would run the checks of a server that is opening.
+func (Metrics) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (m Metrics) Collect(ch chan<- prometheus.Metric) {
+	gauge := func(name, help string, set bool, labels prometheus.Labels) {
+		value := 0.0
+		if set {
+			value = 1
+		}
+		ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.GaugeValue, value)
+	}
+
+	checks := m.Checks()
+	warns := false
+	for _, c := range checks {
+		found := len(c.Problems) > 0
+		gauge("dcann_check", "1 if the check with this name finds a problem.", found,
+			prometheus.Labels{"name": c.Name, "level": string(c.Level)})
+		if found && c.Level == Warn && !c.OwnAlert {
+			warns = true
+		}
+	}
+	gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.", warns, nil)
+	gauge(m.Ready, "1 if /readyz says that this server may be sent requests.", checks.Err() == nil, nil)
+}

@@ -1,0 +1,39 @@
+package readiness
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Probes answers livez, readyz and metrics, and passes other requests to Next. It takes any method: HAProxy checks with OPTIONS.
+type Probes struct {
+	Checks   func() List
+	Audience Audience
+	Server   Server
+	Below    func() string // the path above the three, with a closing slash; nil means /
+	Metrics  http.Handler  // nil if this address has none
+	Next     http.Handler
+}
+
+func (p Probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	prefix := "/"
+	if p.Below != nil {
+		prefix = p.Below()
+	}
+	switch name, below := strings.CutPrefix(r.URL.Path, prefix); {
+	case below && name == "livez":
+		w.Header().Set("Cache-Control", "no-store")
+		_, _ = w.Write([]byte("ok\n")) // an error means that the client has disconnected
+	case below && name == "readyz":
+		requestlog.SetRoute(w, wire.PathReady)
+		p.Checks().Report(p.Server).Write(w, r, p.Audience)
+	case below && name == "metrics" && p.Metrics != nil:
+		requestlog.SetRoute(w, wire.PathMetrics)
+		p.Metrics.ServeHTTP(w, r)
+	default:
+		p.Next.ServeHTTP(w, r)
+	}
+}

@@ -1,0 +1,79 @@
+package readiness
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dcann/dcann/internal/cause"
+)
+
+var (
+	healthy  = List{Fail.Check("store", nil), Warn.Texts("disk", ""), Warn.If("zone", false, "old")}
+	degraded = List{Fail.Check("store"), Warn.Texts("disk", "low", "slow").WithOwnAlert(), Note.Texts("hint", "fine")}
+	failing  = List{Warn.If("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
+)
+
+func ask(h http.Handler, method, target string) string {
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, httptest.NewRequest(method, target, nil))
+	return fmt.Sprint(w.Code, " ", w.Body)
+}
+
+func TestEachAudienceGetsItsForm(t *testing.T) {
+	for _, test := range []struct {
+		checks     List
+		to         Audience
+		text, json string
+	}{
+		{healthy, Public, "200 ok\n", `200 {"ready":true,"role":"gate"}`},
+		{degraded, StatusOnly, "200 ok\n", `200 {"ready":true}`},
+		{failing, StatusOnly, "503 not ready\n", `503 {"ready":false}`},
+		{degraded, Public, "200 ok, but low; and slow\n", ""},
+		{degraded, Operator, "200 ok\nwarning: low\nwarning: slow\n", `200 {"ready":true,"warnings":["low","slow"],"checks":[` +
+			`{"name":"disk","level":"warn","text":"low"},{"name":"disk","level":"warn","text":"slow"},` +
+			`{"name":"hint","level":"note","text":"fine"}],"role":"gate"}`},
+		{failing, Public, "503 not ready: full; and slow\n", `503 {"ready":false,"problem":"full; and slow","checks":[` +
+			`{"name":"zone","level":"warn","text":"old"},{"name":"store","level":"fail","cause":"disk-full","text":"full"},` +
+			`{"name":"store","level":"fail","text":"slow"}],"role":"gate"}`},
+	} {
+		p := Probes{Checks: func() List { return test.checks }, Audience: test.to, Server: Server{Role: "gate"}}
+		for _, method := range []string{http.MethodGet, http.MethodOptions} { // HAProxy checks with OPTIONS by default
+			if got := ask(p, method, "/readyz"); got != test.text {
+				t.Errorf("%s: got %q, want %q", method, got, test.text)
+			}
+			if got := ask(p, method, "/livez"); got != "200 ok\n" {
+				t.Errorf("%s /livez: got %q, want ok", method, got)
+			}
+		}
+		if got := ask(p, http.MethodGet, "/readyz?"+Query); test.json != "" && got != test.json {
+			t.Errorf("got %s, want %s", got, test.json)
+		}
+	}
+}
+
+func TestMetricsFollowTheChecks(t *testing.T) {
+	for _, test := range []struct {
+		checks List
+		want   []string
+	}{
+		{healthy, []string{`dcann_check{level="warn",name="zone"} 0`, "dcann_ready 1", "dcann_warning 0"}},
+		{degraded, []string{`dcann_check{level="warn",name="disk"} 1`, "dcann_ready 1", "dcann_warning 0"}},
+		{failing, []string{`dcann_check{level="fail",name="store"} 1`, "dcann_ready 0", "dcann_warning 1"}},
+	} {
+		metrics := prometheus.NewRegistry()
+		metrics.MustRegister(Metrics{Ready: "dcann_ready", Checks: func() List { return test.checks }})
+		got := ask(promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), http.MethodGet, "/")
+		for _, line := range test.want {
+			if !strings.Contains(got, "\n"+line+"\n") {
+				t.Errorf("no line %q in\n%s", line, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package readiness
+
+import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/internal/cause"
+)
+
+// Query selects the JSON form. The Accept header does not, because many monitors that match the text accept JSON by default.
+const Query = "format=json"
+
+// Audience is who can reach an address. It decides how much /readyz says there.
+type Audience int
+
+// The audiences.
+const (
+	StatusOnly Audience = iota // at an organisation's public address: reasons would tell strangers about its customers
+	Public                     // at the address of any other server: "ok, but" and the warnings, on one line
+	Operator                   // at an organisation's private addresses: a line for each warning
+)
+
+// Report is the JSON form of /readyz. Its texts are those of the text form at the same address.
+type Report struct {
+	Ready    bool      `json:"ready"`
+	Problem  string    `json:"problem,omitzero"`   // why the server is not ready
+	Warnings []string  `json:"warnings,omitempty"` // only if it is ready
+	Checks   []Finding `json:"checks,omitempty"`
+	Server
+}
+
+// Finding is one problem of a check.
+type Finding struct {
+	Check string      `json:"name"`
+	Level Level       `json:"level"`
+	Cause cause.Cause `json:"cause,omitzero"`
+	Text  string      `json:"text"`
+}
+
+// Server describes the server that has responded.
+type Server struct {
+	Role    string `json:"role,omitzero"` // leader, follower, candidate or replica; for other servers, their kind
+	Version string `json:"version,omitzero"`
+
+	// LagSeconds is how far a node's data may be behind the leader's. It is nil until the node has caught up once.
+	LagSeconds *float64 `json:"lagSeconds,omitzero"`
+}
+
+// Findings returns the problems of all checks.
+func (l List) Findings() (all []Finding) {
+	for _, c := range l {
+		for _, err := range c.Problems {
+			all = append(all, Finding{Check: c.Name, Level: c.Level, Cause: cause.Of(err), Text: err.Error()})
+		}
+	}
+	return all
+}
+
+// Report returns all that /readyz can say about a server with these checks.
+func (l List) Report(server Server) Report {
+	r := Report{Ready: l.Err() == nil, Checks: l.Findings(), Server: server}
+	if r.Ready {
+		r.Warnings = l.Warnings()
+	} else {
+		r.Problem = l.Err().Error()
+	}
+	return r
+}
+
+// Requested reports whether r asks for the JSON form.
+func Requested(r *http.Request) bool { return r.URL.Query().Get("format") == "json" }
+
+// Write answers a request for /readyz in the form that it asks for, with the status 200 or 503.
+func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience) {
+	if to == StatusOnly {
+		r = Report{Ready: r.Ready}
+	}
+	status := http.StatusOK
+	if !r.Ready {
+		status = http.StatusServiceUnavailable
+		w.Header().Set("Retry-After", "1")
+	}
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+
+	if Requested(request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(status)
+		_ = json.MarshalWrite(w, r, jsontext.AllowInvalidUTF8(true)) // an error means that the client has disconnected
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.WriteHeader(status)
+	fmt.Fprintln(w, r.text(to))
+}
+
+// text returns the text form. Monitors match its words.
+func (r Report) text(to Audience) string {
+	switch {
+	case r.Problem != "":
+		return "not ready: " + r.Problem
+	case !r.Ready:
+		return "not ready"
+	case len(r.Warnings) == 0:
+		return "ok"
+	case to == Operator:
+		return "ok\nwarning: " + strings.Join(r.Warnings, "\nwarning: ")
+	}
+	return "ok, but " + strings.Join(r.Warnings, "; and ")
+}

@@ -1,0 +1,44 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Checks returns the resolver's checks. A failing country is only a warning, because the others are still served.
+func (s *Server) Checks() readiness.List {
+	evidence := s.evidence()
+	return append(zonewatch.Checks(s.zone, s.config.Zone.Now()),
+		readiness.Fail.Check("zone", s.checkZone()),
+		readiness.Fail.Check("cache", s.store.check()),
+		readiness.Warn.If("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
+		readiness.Warn.Check("countries", s.failingCountries()...))
+}
+
+// checkZone returns an error if the root zone is missing or has expired.
+func (s *Server) checkZone() error {
+	if s.zone == nil {
+		return nil
+	}
+	// A valid zone answers Untrusted ("not listed") for a country that cannot exist.
+	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
+		return zonewatch.WithCause(s.zone, err)
+	}
+	return nil
+}
+
+func (s *Server) failingCountries() (errs []error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
+		errs = append(errs, s.failing[country])
+	}
+	return errs
+}
