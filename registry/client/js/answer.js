@@ -106,7 +106,8 @@ export async function parseRefusal({ status, headers, body }, noun) {
   const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
   const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : parseRetryAfter(headers)
   const message = detail?.slice(0, 600) ?? `the ${noun} answered with status ${status}`
-  return new Refusal(reason, plain(message), { status, retryAfter, ended: problem.ended === true })
+  const causeCode = isLabel(problem.cause) ? problem.cause : undefined
+  return new Refusal(reason, plain(message), { status, retryAfter, ended: problem.ended === true, causeCode })
 }
 
 /**

@@ -17,12 +17,13 @@ export class Refusal extends Error {
   /**
    * @param {string} reason
    * @param {string} message
-   * @param {{status?: number, retryAfter?: number, ended?: boolean}} [more]
+   * @param {{status?: number, retryAfter?: number, ended?: boolean, causeCode?: string}} [more]
    */
-  constructor(reason, message, { status, retryAfter, ended = false } = {}) {
+  constructor(reason, message, { status, retryAfter, ended = false, causeCode } = {}) {
     super(message)
     this.name = 'Refusal'
     this.reason = reason
+    this.causeCode = causeCode
     this.status = status
     this.retryAfter = retryAfter
     /** Of a revocation: the gate has ended the grant, and only the receipt is missing. */

@@ -2,6 +2,7 @@
 import { hasGateHeaders, isFromGate, parseObject, proxyRefusal, parseRefusal } from './answer.js'
 import { day, isPath, matches, quote, randomText, Refusal } from './form.js'
 import { signText } from './jws.js'
+import { markUnknown, mayBeStored } from './outcome.js'
 
 /**
  * @import { Signer } from './form.js'
@@ -17,6 +18,7 @@ import { signText } from './jws.js'
  * @property {string} [method]
  * @property {Record<string, string>} [headers]
  * @property {string | Blob} [body]
+ * @property {{inDoubt?: boolean}} [write] makes it a write. All its tries share this object.
  * @property {number} [most] the largest answer in bytes; default 8 MiB
  * @property {boolean} [partial] if the body of a success breaks off, return what has come, with the error in `broken`
  * @property {(answer: import('./answer.js').Answer) => boolean} [form] tells a gate's success from a proxy's without headers
@@ -181,12 +183,15 @@ export class Gate {
    * @param {Call} [call]
    * @returns {Promise<{headers: Headers, body: Blob, broken?: Refusal}>}
    */
-  async send(address, call = {}) {
+  async send(address, { write, ...call } = {}) {
     const startedAt = Date.now()
     while (true) {
       try {
         return await this.#sendOnce(address, call)
       } catch (error) {
+        if (write) write.inDoubt ||= mayBeStored(error)
+        if (write?.inDoubt) markUnknown(error)
+
         const { status, retryAfter = 0 } = /** @type {Refusal} */ (error)
         const delay = retryAfter * 1000
         const elapsed = Date.now() - startedAt

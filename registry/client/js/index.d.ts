@@ -247,6 +247,8 @@ export interface Problem {
   type?: string
   title?: string
   detail?: string
+  /** A stable code that says why, such as outcome-unknown or no-leader. The list is open. */
+  cause?: string
   head?: string
   country?: string
   retryAfter?: number
@@ -305,10 +307,12 @@ export class Registry {
   events(options?: ReadOptions & { after?: string; follow?: boolean; seals?: boolean }): AsyncGenerator<Event>
 }
 
-export class RegistryError extends Error implements Problem {
+export class RegistryError extends Error implements Omit<Problem, 'cause'> {
   constructor(status: number, problem: Problem, options?: ErrorOptions)
   status: number
   kind?: string
+  /** The problem's cause. Any other error of a write that may have been stored has it too, as outcome-unknown. */
+  causeCode?: string
   type?: string
   title?: string
   detail?: string

@@ -1,6 +1,7 @@
 // The HTTP interface of a registry (openapi.yaml).
 import { verifyHistory } from './history.js'
 import { signText, unsent } from './jws.js'
+import { markUnknown, mayBeStored } from './outcome.js'
 import { readDisclosure, subjectOf } from './strands.js'
 
 const problems = 'https://dcann.org/problems/'
@@ -12,6 +13,8 @@ const long = 600_000 // for the answer to a batch: a node takes up to 5 min to r
 
 const maxPages = 1024 // of a bundle
 
+const inDoubt = new WeakSet() // signed objects that an earlier try may have stored
+
 /**
  * A refusal. It has status, the members of the problem document, and kind: conflict, not-found, quota,
  * unavailable …
@@ -19,7 +22,9 @@ const maxPages = 1024 // of a bundle
 export class RegistryError extends Error {
   constructor(status, problem, options) {
     super(problem.detail ?? problem.title ?? `HTTP status ${status}`, options)
-    Object.assign(this, problem, { name: 'RegistryError', status })
+    const { cause, ...members } = problem
+    Object.assign(this, members, { name: 'RegistryError', status })
+    this.causeCode = cause
     this.kind = problem.type?.startsWith(problems) ? problem.type.slice(problems.length) : undefined
   }
 }
@@ -128,7 +133,7 @@ export class Registry {
     } catch (error) {
       const refused = error.kind && error.kind !== 'unavailable'
       if (signAgain && (refused || repeated)) unsent.set(signed, signAgain)
-      throw error
+      throw withOutcome(error, [signed], repeated)
     }
   }
 
@@ -138,12 +143,23 @@ export class Registry {
    */
   async submitAll(operations, { signal } = {}) {
     const body = operations.map((op) => JSON.stringify(op.text) + '\n').join('')
-    const response = await this.#write('/v1/operations/batch', 'application/x-ndjson', body, {
-      accept: 'application/x-ndjson',
-      patience: long,
-      signal,
-    })
-    return readRows(response, operations.length)
+    try {
+      const response = await this.#write('/v1/operations/batch', 'application/x-ndjson', body, {
+        accept: 'application/x-ndjson',
+        patience: long,
+        signal,
+      })
+      const rows = await readRows(response, operations.length)
+      operations.forEach((op, i) => {
+        const { problem, status } = rows[i]
+        if (!problem) return
+        const error = withOutcome(new RegistryError(status, problem), [op])
+        if (error.causeCode) problem.cause = error.causeCode
+      })
+      return rows
+    } catch (error) {
+      throw withOutcome(error, operations)
+    }
   }
 
   /** The record as the registry shows it. All reads have the options consistency, minIndex and signal. */
@@ -366,6 +382,13 @@ export class Registry {
       await new Promise((resolve) => setTimeout(resolve, wait * 1000))
     }
   }
+}
+
+/** Marks the error of a write if this try, or an earlier one, may have stored the objects. */
+function withOutcome(error, objects, stored) {
+  if (!stored && !mayBeStored(error) && !objects.some((signed) => inDoubt.has(signed))) return error
+  for (const signed of objects) inDoubt.add(signed)
+  return markUnknown(error)
 }
 
 /** Gives up a stream when the registry is silent, or when the caller's signal says so. */

@@ -36,6 +36,7 @@ func TestJavaScript(t *testing.T) {
 		client + "grants.mjs":                nil,
 		client + "histories.mjs":             {"../../.."},
 		client + "links.mjs":                 nil,
+		client + "outcome.mjs":               nil,
 		client + "shapes.mjs":                {"../../../shape"},
 		client + "signed-records.mjs":        nil,
 		client + "signin.mjs":                {"../../../grant/testdata/signin.json"},

@@ -150,7 +150,9 @@ export async function send(host, country, operation) {
     const submit = () => host.registry(country).submit(operation, { signal: AbortSignal.timeout(nodeTimeoutMs) })
     await host.withEachNode(submit, isOutage)
   } catch (cause) {
-    if (isOutage(cause)) throw new Problem('error.unanswered', {}, { cause })
+    const { kind, causeCode } = /** @type {RegistryError} */ (cause)
+    const isLimitedRetry = kind === 'quota' && causeCode === 'outcome-unknown'
+    if (isOutage(cause) || isLimitedRetry) throw new Problem('error.unanswered', {}, { cause })
     store.remove('outbox')
     throw cause
   }

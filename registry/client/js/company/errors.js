@@ -24,13 +24,14 @@ export class DcannError extends Error {
    * @param {string} reason
    * @param {string} message
    * @param {object} [details]
+   * @param {string} [details.causeCode]
    * @param {number} [details.status]
    * @param {number} [details.retryAfter]
    * @param {string} [details.requestId]
    * @param {Record<string, unknown>} [details.problem]
    * @param {unknown} [details.cause]
    */
-  constructor(reason, message, { status, retryAfter, requestId, problem, cause } = {}) {
+  constructor(reason, message, { causeCode, status, retryAfter, requestId, problem, cause } = {}) {
     super(message, cause ? { cause } : undefined)
     this.name = 'DcannError'
     /**
@@ -38,6 +39,8 @@ export class DcannError extends Error {
      * @type {Reason | (string & {})}
      */
     this.reason = reason
+    /** A stable code that says why, such as `outcome-unknown` or `no-leader`. A missing code promises nothing. */
+    this.causeCode = causeCode
     /** Whether the same call may succeed later without any change. */
     this.retryable = retryableReasons.has(reason)
     /** How many seconds to wait, if the server has said so. */

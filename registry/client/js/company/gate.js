@@ -2,6 +2,7 @@
 import { hasGateHeaders, isFromGate, parseRefusal, proxyRefusal } from '../answer.js'
 import { day, matches } from '../form.js'
 import { clientAssertion } from '../gate.js'
+import { markUnknown, mayBeStored } from '../outcome.js'
 import { checkMetadata } from './checks.js'
 import { check, DcannError, hasReason } from './errors.js'
 import { readObject, requestIdOf } from './http.js'
@@ -93,14 +94,27 @@ export class Gate {
    * @param {(reply: Reply) => T | Promise<T>} consume
    * @returns {Promise<T>}
    */
-  call(signal, method, route, token, consume) {
+  async call(signal, method, route, token, consume) {
     const isListing = route.includes('?')
     const headers = { authorization: `Bearer ${token}`, accept: isListing ? 'application/json' : '*/*' }
-    return this.#transport.retrying(signal, async () => {
-      const reply = await this.#transport.send(signal, this.issuer + route, { method, headers })
-      await this.#checkSuccess(reply)
-      return consume(reply)
-    })
+
+    let inDoubt = false
+    const attempt = async () => {
+      try {
+        const reply = await this.#transport.send(signal, this.issuer + route, { method, headers })
+        await this.#checkSuccess(reply)
+        return await consume(reply)
+      } catch (error) {
+        inDoubt ||= method !== 'GET' && mayBeStored(error)
+        throw error
+      }
+    }
+
+    try {
+      return await this.#transport.retrying(signal, attempt)
+    } catch (error) {
+      throw inDoubt ? markUnknown(error) : error
+    }
   }
 
   /**
@@ -118,8 +132,8 @@ export class Gate {
     const isOwn = isEnding ? hasGateHeaders(reply) : await isFromGate(answer, {}, false)
     const isRejection = reply.status >= 400 && isOwn
     const refusal = isRejection ? await parseRefusal(answer, 'vault') : proxyRefusal(answer, this.issuer)
-    const { reason, message, status, retryAfter } = refusal
-    throw new DcannError(reason, message, { status, retryAfter, requestId: requestIdOf(reply), problem })
+    const { reason, message, causeCode, status, retryAfter } = refusal
+    throw new DcannError(reason, message, { causeCode, status, retryAfter, requestId: requestIdOf(reply), problem })
   }
 }
 

@@ -1,5 +1,5 @@
 // Gets records from the company's own dcann resolver, which has verified their proofs.
-import { isID, plain, quote } from '../form.js'
+import { isID, isLabel, plain, quote } from '../form.js'
 import { check, DcannError, hasReason } from './errors.js'
 import { readObject, requestIdOf, Transport } from './http.js'
 
@@ -71,6 +71,7 @@ export class Resolver {
     const detail = isProblem ? plain(String(body.detail)) : `the response (status ${status}) is not a resolver's`
     const retryAfter = Number(headers.get('retry-after')) || undefined
     throw new DcannError(reason, `cannot resolve ${id}: ${detail}`, {
+      causeCode: isProblem && isLabel(body.cause) ? body.cause : undefined,
       status,
       retryAfter,
       requestId: requestIdOf(reply),

@@ -187,20 +187,22 @@ export class Vaults {
   async revoke(signal, grant) {
     const { name } = grant
     const { aud } = grant.content
-    let body
+    const readEnd = async (/** @type {import('./http.js').Reply} */ reply) => {
+      const { receipt } = await readJSON(reply, 'receipt')
+      const message = 'the gate returned no receipt for the end of the grant'
+      const { content } = await convertRefusal(() => readReceipt(receipt), message, 'wrong-gate')
+      check(content.iss === aud && content.grant === name && ends(content.event), 'wrong-gate', message)
+      return content.event === 'revoked'
+    }
+
     try {
       const { gate, token } = await this.login(signal, aud)
-      body = await gate.call(signal, 'DELETE', `dcann/grants/${name}`, token, (reply) => readJSON(reply, 'receipt'))
+      return await gate.call(signal, 'DELETE', `dcann/grants/${name}`, token, readEnd)
     } catch (error) {
       const isForgotten = hasReason(error, 'not-found') && hasExpired(grant)
       if (isForgotten || hasReason(error, 'provider-inactive')) return false
       throw error
     }
-
-    const message = 'the gate returned no receipt for the end of the grant'
-    const { content } = await convertRefusal(() => readReceipt(body.receipt), message, 'wrong-gate')
-    check(content.iss === aud && content.grant === name && ends(content.event), 'wrong-gate', message)
-    return content.event === 'revoked'
   }
 
   /**

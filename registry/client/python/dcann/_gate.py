@@ -7,11 +7,11 @@ from urllib.parse import urlencode, urlsplit
 
 from ._checks import check_metadata
 from ._deadline import Deadline
-from ._errors import DcannError, check
+from ._errors import OUTCOME_UNKNOWN, DcannError, check, may_be_stored
 from ._grants import DAY
 from ._http import Reply, T, Transport
 from ._requests import Identity
-from ._rules import JSON, integer, is_label, matches, members
+from ._rules import JSON, cause_in, integer, is_label, matches, members
 
 is_detail = members({}, {
     "locations": lambda value: isinstance(value, list),
@@ -84,12 +84,25 @@ class Gate:
         """Call a route below the issuer. A failure of consume is retried too."""
         is_listing = "?" in route
         headers = {"Authorization": f"Bearer {token}", "Accept": "application/json" if is_listing else "*/*"}
+        in_doubt = False
 
         def attempt() -> T:
-            reply = self._transport.send(deadline, method, self.issuer + route, headers)
-            self._check_success(reply)
-            return consume(reply)
-        return self._transport.retrying(deadline, attempt)
+            nonlocal in_doubt
+            try:
+                reply = self._transport.send(deadline, method, self.issuer + route, headers)
+                self._check_success(reply)
+                return consume(reply)
+            except DcannError as error:
+                if method != "GET" and may_be_stored(error):
+                    in_doubt = True
+                raise
+
+        try:
+            return self._transport.retrying(deadline, attempt)
+        except DcannError as error:
+            if in_doubt:
+                error.cause_code = OUTCOME_UNKNOWN
+            raise
 
     def _check_success(self, reply: Reply) -> None:
         if reply.status == 200 and (has_gate_headers(reply) or not self._expect_gate_headers):
@@ -101,6 +114,7 @@ class Gate:
             message = str(problem.get("detail") or problem.get("error_description") or "the vault rejected the request")
             raise DcannError(
                 reason, message, status=reply.status, retry_after=reply.retry_after, problem=problem, request_id=reply.request_id,
+                cause_code=cause_in(problem),
             )
 
         message = f"the response from {self.issuer} (status {reply.status}) is not from the vault's gate"

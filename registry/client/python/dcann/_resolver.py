@@ -8,7 +8,7 @@ from ._connect import connect_to
 from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._http import T, Transport, basic_authorization
-from ._rules import JSON, is_http_url, is_id
+from ._rules import JSON, cause_in, is_http_url, is_id
 
 REASONS = {
     400: "invalid", 403: "country-suspended", 404: "not-found", 409: "passport-moving", 410: "not-found",
@@ -44,12 +44,17 @@ class Resolver:
 
         reason = "resolver-unreachable"
         detail = f"the response (status {reply.status}) is not a resolver's"
+        cause_code = None
         if "dcann" in str(body.get("type")):  # a proxy's 404 does not prove that a record is absent
             reason = REASONS.get(reply.status, reason)
             detail = body.get("detail", "")
+            cause_code = cause_in(body)
 
         message = f"cannot resolve {id}: {detail}"
-        raise DcannError(reason, message, status=reply.status, retry_after=reply.retry_after, request_id=reply.request_id)
+        raise DcannError(
+            reason, message, status=reply.status, retry_after=reply.retry_after, request_id=reply.request_id,
+            cause_code=cause_code,
+        )
 
     def party(self, deadline: Deadline, id: str, fresh: bool) -> JSON:
         """Return a record, which has only its id if it does not exist."""

@@ -52,3 +52,8 @@ is_label = matches(r"[a-z][a-z0-9-]{0,31}")
 is_month = matches(r"\d{4}-(0[1-9]|1[0-2])")
 is_currency = matches(r"[A-Z]{3}")
 is_http_url = matches(r"https?://([\w.-]+|\[[\da-fA-F:.]+\])(:\d{1,5})?([/?#][!-~]*)?")
+
+
+def cause_in(problem: JSON) -> str | None:
+    """Return the code in the member cause of an error document."""
+    return problem["cause"] if is_label(problem.get("cause")) else None

@@ -9,7 +9,7 @@ from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._gate import Gate, read_json
 from ._grants import parse_grant
-from ._http import Transport
+from ._http import Reply, Transport
 from ._jws import JWS
 from ._requests import Identity
 from ._resolver import Resolver
@@ -142,21 +142,21 @@ class Vaults:
 
     def revoke(self, deadline: Deadline, grant: JWS) -> bool:
         """End a grant at its gate. Return False if the grant may live on in a successor."""
-        route = f"dcann/grants/{grant.name}"
+        def read_end(reply: Reply) -> bool:
+            receipt = JWS(read_json(reply, "receipt")["receipt"], "receipt", "wrong-gate").claims
+            is_for_grant = receipt.get("iss") == login.gate.provider and receipt.get("grant") == grant.name
+            has_ended = receipt.get("event") in ("revoked", "replaced")
+            check(is_for_grant and has_ended, "wrong-gate", "the gate returned no receipt for the end of the grant")
+            return receipt.get("event") == "revoked"
+
         try:
             login = self.login(deadline, grant.claims["aud"])
-            body = login.gate.call(deadline, "DELETE", route, login.token, lambda reply: read_json(reply, "receipt"))
+            return login.gate.call(deadline, "DELETE", f"dcann/grants/{grant.name}", login.token, read_end)
         except DcannError as error:
             is_forgotten = error.reason == "not-found" and has_expired(grant)
             if not is_forgotten and error.reason != "provider-inactive":
                 raise
             return False
-
-        receipt = JWS(body["receipt"], "receipt", "wrong-gate").claims
-        is_for_grant = receipt.get("iss") == login.gate.provider and receipt.get("grant") == grant.name
-        has_ended = receipt.get("event") in ("revoked", "replaced")
-        check(is_for_grant and has_ended, "wrong-gate", "the gate returned no receipt for the end of the grant")
-        return receipt.get("event") == "revoked"
 
     def new_issuer(self, deadline: Deadline, provider: str, issuer: str, error: DcannError) -> str | None:
         """Return the provider's new URL, if a change of URL explains an error at the old one."""
