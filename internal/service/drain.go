@@ -2,17 +2,17 @@ package service
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
 // ErrStopping is why a server that drains is not ready.
-var ErrStopping = errors.New("the server is shutting down")
+var ErrStopping = cause.Stopping.Errorf("the server is shutting down")
 
 // Drain is the first phase of a planned stop. The server fails its readiness probe but serves on, so that load balancers
 // take it out before its port closes. The zero value has not begun. A Drain is safe for concurrent use.

@@ -2751,6 +2751,12 @@ components:
           type: string
           minLength: 1
           description: What was wrong with this request, and what was expected. The wording may change.
+        cause:
+          type: string
+          description: >-
+            A stable code that says why the request failed, such as `no-leader`, `stopping`, `disk-full`, `rate-limit`,
+            `creation-limit` or `strand-limit`. With `outcome-unknown`, the write may have been stored: send the same bytes
+            again. The list is open, and a missing cause promises nothing. The manual's HTTP reference lists the codes.
         instance: {type: string, pattern: "^urn:request:", description: Identifies the request in the server's log.}
         head:
           $ref: "#/components/schemas/OpID"

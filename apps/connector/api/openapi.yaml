@@ -484,9 +484,14 @@ components:
         reason:
           type: string
           description: >-
-            The cause of the error. It is either a reason from the vault's gate, such as `revoked` or `frequency`, or one of
+            The kind of error. It is either a reason from the vault's gate, such as `revoked` or `frequency`, or one of
             `unreachable`, `wrong-secret`, `no-customer`, `no-permission`, `old-cursor`, `key-reused`, `in-progress` and
             `outcome-unknown`.
+        cause:
+          type: string
+          description: >-
+            A stable code that says why the request failed, such as `timeout` or `disk-full`. The list is open, and a missing
+            cause promises nothing. The manual's HTTP reference lists the codes.
         temporary: {type: boolean, description: "Whether the same request may succeed later, without any new consent."}
         retryAfter: {type: integer, description: The number of seconds to wait before retrying.}
   # The examples are requests to `dcann demo` and its responses, unchanged.

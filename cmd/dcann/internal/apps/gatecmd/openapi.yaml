@@ -788,7 +788,12 @@ components:
         detail: {type: string, description: What went wrong. The wording may change.}
         reason:
           $ref: "#/components/schemas/Reason"
-          description: The cause of the error. Use this field to handle errors in code.
+          description: The kind of error. Use this field to handle errors in code.
+        cause:
+          type: string
+          description: >-
+            A stable code that says why the request failed, such as `disk-full` or `rate-limit`. The list is open, and a
+            missing cause promises nothing. The manual's HTTP reference lists the codes.
         retryAfter:
           type: integer
           description: >-
@@ -810,7 +815,12 @@ components:
         error_description: {type: string, description: What went wrong. The wording may change.}
         reason:
           $ref: "#/components/schemas/Reason"
-          description: The cause of the error. Use this field to handle errors in code.
+          description: The kind of error. Use this field to handle errors in code.
+        cause:
+          type: string
+          description: >-
+            A stable code that says why the request failed, such as `disk-full` or `rate-limit`. The list is open, and a
+            missing cause promises nothing. The manual's HTTP reference lists the codes.
         retryAfter: {type: integer, description: The number of seconds to wait before retrying.}
         provider: {$ref: "#/components/schemas/ID", description: "For a replaced grant, the provider that has the replacement."}
         successor: {$ref: "#/components/schemas/Name", description: "For a replaced grant, the name of the replacement."}
