@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet. Repeating the command writes it")
+var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet")
 
 // Init creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to keep.
 //

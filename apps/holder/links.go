@@ -208,8 +208,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 		kind = attestor.Kinds[0]
 	}
 	if !slices.Contains(attestor.Kinds, kind) {
-		return nil, advice.KindNeeded.Of(invalid("%s issues identity links of the kinds %v: name one of these",
-			p.Record.Name, attestor.Kinds))
+		return nil, advice.KindNeeded.Of(invalid("%s issues identity links of the kinds %v", p.Record.Name, attestor.Kinds))
 	}
 
 	if err := ls.linksStrand(ctx, at); err != nil { // check this first, so that the user does not log in for nothing

@@ -140,7 +140,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // the holder has just reviewed the history
 	}
 	if err := re.record.findStrands(ctx); err != nil {
-		return done, advice.RecoveryPartial.Of(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
+		return done, advice.Repeat.Of(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
 	}
 	if re.record.keys.rotation.Public().Multikey() != fresh.rotation.Public().Multikey() {
 		re.device.Owner.NewKeys = re.device.Owner.Keys
@@ -185,12 +185,13 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 
 	rank := d.Record.Rank(key.Public().Multikey())
 	if rank == len(d.Record.Rotation) {
-		err := registry.Errorf(registry.Forbidden,
-			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: use a newer sheet")
+		err := advice.SheetOutdated.Of(registry.Errorf(registry.Forbidden,
+			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: use a newer sheet"),
+			r.Passport)
 		if len(able) == 0 { // no other choice of --undo would bring the key back
-			return nil, advice.SheetPowerless.Of(err, r.Passport)
+			err = advice.SheetPowerless.Of(err)
 		}
-		return nil, advice.SheetOutdated.Of(err, r.Passport)
+		return nil, err
 	}
 
 	switch {

@@ -1,15 +1,20 @@
 // Package errtag names the situations from which a user needs a way out. A library says what is wrong, and marks its
-// error with a Tag. The tag carries a hint, which says what to type next. Only the command line shows it, with WithHints.
+// error with a Tag. The tag carries a hint, which says what to type next. A hint is no part of the error's text:
+// the command line gets it from Hints.
 //
 // This package has the tags of the registry's libraries. An application defines its own with New.
 package errtag
 
-import "github.com/dcann/dcann/registry"
+import (
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+)
 
 // Tag names a situation. It is an error itself, for errors.Is(err, errtag.NoPassport).
 type Tag struct{ hint string }
 
-// New returns a tag. Its hint follows the text of an error on the command line, and its verbs take the subjects.
+// New returns a tag. The hint is a format for the subjects, in full sentences. A command to copy comes last, without a full stop.
 func New(hint string) *Tag { return &Tag{hint} }
 
 func (t *Tag) Error() string { return t.hint }
@@ -23,31 +28,36 @@ const SheetTheft = "If somebody else has your sheet, replace it now with dcann w
 
 // The tags of passports and organisations. A comment lists the subjects of a hint, in their order.
 var (
-	NoPassport       = New(": make one with dcann wallet init, or see dcann wallet recover --help")
-	Unfinished       = New(": dcann wallet %s is not finished, so type it again") // "init" or "recover"
-	NoUnsignedFile   = New(": expected the file of --unsigned")
-	ChangedElsewhere = New(". If that was not you, and it can still be undone, run dcann wallet recover with your sheet, " +
+	NoPassport       = New("Create one with dcann wallet init, or see dcann wallet recover --help.")
+	Unfinished       = New("Your dcann wallet %s is not finished, so type it again.") // "init" or "recover"
+	NoUnsignedFile   = New("Name the file that --unsigned has written.")
+	ChangedElsewhere = New("If that was not you, and it can still be undone, run dcann wallet recover with your sheet, " +
 		"or see dcann passport recover --help for key files. " + SheetTheft + ". " +
 		"If the change was yours, type: dcann passport check --accept %s") // record
-	OrganisationChanged = New(". " + OrganisationTheft + ". If you signed that, as on another machine, type: " +
+	OrganisationChanged = New(OrganisationTheft + ". If you signed that, as on another machine, type: " +
 		"dcann org check --mine %s %s") // operations, organisation
-	ErasedElsewhere  = New(". With --accept, the wallet gives up its proof of the earlier operations")
-	ProofUntrusted   = New(". If the operator has announced a restore or a new key, name the new trust file with --trust")
-	ProofLate        = New(": dcann passport check %s fetches it later")                                                    // record
-	HistoryRewritten = New(". Keep the output of dcann prove %s as evidence too")                                           // record
-	ChangesLost      = New(". If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)") // "passport" or "org", record
-	LostForGood      = New(". To go on with what the registry has now: dcann %s check --accept %s")                         // the same; the wallet cannot sign the loss again
-	RepairKey        = New(": type the command again with that --key. With a recovery sheet, type dcann wallet recover first")
-	Emigrated        = New(", or go on with dcann passport move")
-	TransferLost     = New(". Type: dcann passport move --registry %s --to %s %s (with key files, add --key FILE)") // URL of the old registry, new country, passport
-	TransferUndone   = New(": see dcann passport history %s")                                                       // passport
-	TransferPending  = New(": go on with --to %s, or see dcann passport recover --help")                            // country
-	StrandWithheld   = New(": see dcann strand list")
 
-	SheetRevived = New(". If it is your recovery sheet, replace it again: dcann wallet recover --new-sheet FILE SHEET. " +
+	ErasedElsewhere  = New("With --accept, the wallet gives up its proof of the earlier operations.")
+	ProofUntrusted   = New("If the operator has announced a restore or a new key, name the new trust file with --trust.")
+	ProofLate        = New("To fetch the proof later: dcann passport check %s")  // record
+	HistoryRewritten = New("Keep the output of dcann prove %s as evidence too.") // record
+
+	LostForGood = New("To go on with what the registry has now: dcann %s check --accept %s")                         // "passport" or "org", record
+	ChangesLost = New("If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)") // the same
+
+	RepairKey = New("Type the command again with that --key. With a recovery sheet, type dcann wallet recover first.")
+
+	Emigrated    = New("If the move is not finished, go on with dcann passport move.")
+	TransferLost = New("To repeat the move: dcann passport move --registry %s --to %s %s " +
+		"(with key files, add --key FILE)") // URL of the old registry, new country, passport
+	TransferUndone  = New("To see what happened: dcann passport history %s")           // passport
+	TransferPending = New("Go on with --to %s, or see dcann passport recover --help.") // country
+	StrandWithheld  = New("To see your strands: dcann strand list")
+
+	SheetRevived = New("If it is your recovery sheet, replace it again: dcann wallet recover --new-sheet FILE SHEET. " +
 		"If you have the newer sheet, put its identifier and words into FILE, because vaults that saw the first replacement " +
 		"accept no other sheet. If it is a key file, repeat your dcann passport rotate with the old key as --key, " +
-		"and then once more with the new key")
+		"and then once more with the new key.")
 )
 
 // Error is an error that is marked with a tag. It has the text and the kind of Err.
@@ -73,6 +83,23 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Is reports whether target is the tag of e.
 func (e *Error) Is(target error) bool { return target == error(e.Tag) }
+
+// Hints returns the hints of all tags in err. An error's hint comes after those of the errors that it wraps.
+func Hints(err error) (hints []string) {
+	switch e := err.(type) {
+	case *Error:
+		return append(Hints(e.Err), fmt.Sprintf(e.Tag.hint, e.Subjects...))
+	case *registry.Error:
+		return Hints(e.Cause)
+	case interface{ Unwrap() error }:
+		return Hints(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, inner := range e.Unwrap() {
+			hints = append(hints, Hints(inner)...)
+		}
+	}
+	return hints
+}
 
 // UsageError marks a mistake in the options or the settings that a user has given.
 type UsageError struct{ Err error }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -124,10 +125,10 @@ func (m Monitor) Failed(cause error) error {
 			return nil
 		}
 
+		lines := []string{fmt.Sprintf("The check of %s fails since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
+			"As long as it does, you are not told of a theft. Look at your passport in your wallet."}
 		return m.tell(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
-			about: []string{string(kind)},
-			Lines: []string{fmt.Sprintf("The check of %s fails since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
-				"As long as it does, you are not told of a theft. Look at your passport in your wallet."}})
+			about: []string{string(kind)}, Lines: append(lines, errtag.Hints(cause)...)})
 	})
 }
 

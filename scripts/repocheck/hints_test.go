@@ -75,7 +75,7 @@ func TestEachTagHasAHintThatTakesItsSubjects(t *testing.T) {
 	hints := readHints(t)
 	unused := maps.Clone(hints)
 
-	inspectSource(t, taggingLibraries, func(file string, n ast.Node) {
+	inspectSource(t, append(taggingLibraries, "cmd"), func(file string, n ast.Node) {
 		tag, subjects := parseTagCall(n)
 		hint, isTag := hints[tag]
 		if !isTag {
@@ -89,7 +89,18 @@ func TestEachTagHasAHintThatTakesItsSubjects(t *testing.T) {
 	})
 
 	if len(unused) > 0 {
-		t.Errorf("no library uses the tags %v: delete them", slices.Sorted(maps.Keys(unused)))
+		t.Errorf("nothing uses the tags %v: delete them", slices.Sorted(maps.Keys(unused)))
+	}
+}
+
+// A hint has a line of its own, so it cannot continue the error's sentence.
+func TestHintsAreSentences(t *testing.T) {
+	t.Parallel()
+	sentence := regexp.MustCompile(`^([A-Z]|\. If)`) // the second follows a named constant
+	for tag, hint := range readHints(t) {
+		if !sentence.MatchString(hint) {
+			t.Errorf("the hint of %s is %q: expected a full sentence", tag, hint)
+		}
 	}
 }
 

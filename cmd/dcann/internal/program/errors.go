@@ -33,17 +33,14 @@ func Usage(err error) error {
 // Usagef returns a usage error with this text.
 func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }
 
-// limitedLookup is the error of a lookup that a rate limit has refused.
-type limitedLookup struct{ cause error }
-
-func (e limitedLookup) Error() string { return e.cause.Error() }
-func (e limitedLookup) Unwrap() error { return e.cause }
+// limitedLookup marks the error of a lookup that a rate limit has refused.
+var limitedLookup = errtag.New("It is safe to repeat the command later.")
 
 // LookupError returns the error of a command that only reads. If its kind is Quota, the exit code becomes ExitUnavailable:
 // the lookup has no answer yet, and is safe to repeat. A write that exceeds a quota keeps ExitRefused.
 func LookupError(err error) error {
 	if errors.Is(err, registry.Quota) {
-		return limitedLookup{err}
+		return limitedLookup.Of(err)
 	}
 	return err
 }
@@ -56,9 +53,7 @@ func ExitCode(err error) int {
 		return ExitOK
 	case errors.As(err, &usage):
 		return ExitUsage
-	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale), vault.Temporary(err):
-		return ExitUnavailable
-	case errors.As(err, new(limitedLookup)):
+	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale), vault.Temporary(err), errors.Is(err, limitedLookup):
 		return ExitUnavailable
 	}
 	return ExitRefused

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/internal/errtag"
@@ -14,27 +15,58 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Say writes a message to stderr: a line of text or, with -o json, {"message":"…"}. With LogsJSON, it is a line of the log that
-// has this member. Say is safe for concurrent use.
+// Say writes a message to stderr, with the hints of the errors among args: lines of text or, with -o json,
+// {"message":"…","hints":[…]}. With LogsJSON, it is a line of the log that has these members. Say is safe for concurrent use.
 func (s *Session) Say(format string, args ...any) {
+	hints := Hints(args...)
+	text := outbound.Redact(fmt.Sprintf(format, args...))
+
 	s.saying.Lock()
 	defer s.saying.Unlock()
-
-	text := outbound.Redact(fmt.Sprintf(format, errtag.HintArgs(args)...))
 	switch {
 	case s.LogsJSON && strings.Contains(text, "WARNING: "):
-		s.JSONLog().Warn("notice", "message", text)
+		s.JSONLog(hints).Warn("notice", "message", text)
 	case s.LogsJSON:
-		s.JSONLog().Info("notice", "message", text)
+		s.JSONLog(hints).Info("notice", "message", text)
 	case s.Output == "json":
-		_ = WriteJSON(s.Stderr, map[string]string{"message": text})
+		_ = WriteJSON(s.Stderr, struct {
+			Message string   `json:"message"`
+			Hints   []string `json:"hints,omitempty"`
+		}{text, hints})
 	default:
 		_ = PrintLine(s.Stderr, "%s", text)
+		s.PrintHints(hints)
 	}
 }
 
-// JSONLog returns a logger for messages in a session with LogsJSON. As in text, log-level does not hide them.
-func (s *Session) JSONLog() *slog.Logger { return slog.New(slog.NewJSONHandler(s.Stderr, nil)) }
+// Hints returns the hints of the errors among args, each once, and without the credentials in URLs.
+func Hints(args ...any) (hints []string) {
+	for _, arg := range args {
+		err, _ := arg.(error)
+		for _, hint := range errtag.Hints(err) {
+			if shown := outbound.Redact(hint); !slices.Contains(hints, shown) {
+				hints = append(hints, shown)
+			}
+		}
+	}
+	return hints
+}
+
+// PrintHints writes each hint to stderr, on a line of its own.
+func (s *Session) PrintHints(hints []string) {
+	for _, hint := range hints {
+		_ = PrintLine(s.Stderr, "hint: %s", hint)
+	}
+}
+
+// JSONLog returns a logger for a message with these hints, in a session with LogsJSON. As in text, log-level does not hide it.
+func (s *Session) JSONLog(hints []string) *slog.Logger {
+	log := slog.New(slog.NewJSONHandler(s.Stderr, nil))
+	if len(hints) == 0 {
+		return log
+	}
+	return log.With("hints", hints)
+}
 
 // Did reports what a command has done: with -o json it writes v to stdout, otherwise a line of text to
 // stderr.

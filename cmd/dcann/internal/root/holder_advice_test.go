@@ -94,7 +94,7 @@ func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 		defer noProofs.Close()
 
 		for range 2 {
-			p.expectExit(program.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
+			p.expectExit(program.ExitUnavailable, "no recovery sheet yet\nhint: Your dcann wallet init is not finished",
 				"wallet", "init", "--sheet", p.file("sheet"), "--registry", noProofs.URL)
 		}
 

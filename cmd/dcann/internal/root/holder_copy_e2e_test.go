@@ -299,7 +299,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		}))...)
 
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
-		d.laptop.expectExit(program.ExitRefused, "damaged or absent in the copy: other. Nothing has changed",
+		d.laptop.expectExit(program.ExitRefused, "damaged or absent in the copy: other\nhint: Nothing has changed",
 			d.moveFromCopyArgs(damaged)...)
 		d.expectPlaces(d.newVault, 0)
 

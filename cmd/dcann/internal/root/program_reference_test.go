@@ -31,6 +31,9 @@ their environment variables. It also refuses a second value for a flag that take
 | 1 | refused, or failed |
 | 2 | wrong usage |
 | 3 | a registry or another server cannot answer now; trying again is safe |
+
+An error goes to stderr, followed by its advice on ~hint:~ lines. With ~-o json~, it is the object ~error~, which has ~kind~ and ~detail~,
+and may have [~cause~](http.md#causes) and ~hints~.
 `
 
 // commandReference renders docs/reference/cli.md.

@@ -23,7 +23,7 @@ func TestCommandPrintsOnlyValidRequestID(t *testing.T) {
 	}
 
 	valid := failingWith("ABC-1")
-	runAt(t, valid, "passport", "history", unregisteredID).expect(1, "The registry failed (request ID ABC-1)")
+	runAt(t, valid, "passport", "history", unregisteredID).expect(1, "The registry failed\nhint: ", "request ID ABC-1\n")
 	runAt(t, valid, "passport", "history", unregisteredID, "-o", "json").expect(1, `"requestId": "ABC-1"`, "!request ID")
 	runAt(t, failingWith("call this number"), "passport", "history", unregisteredID).expect(1, "!number", "!request ID")
 }

@@ -52,19 +52,17 @@ func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
 		return unreached
 	}
 	statement, faults := p.Receipts.Debts(ctx, grants)
-	if faults != nil && unreached != nil { // the exit code is that of the fault
-		unreached = withoutKind(unreached)
-	}
+	failed := faultsFirst(opts.session, faults, unreached)
 
 	if opts.session.Output == "csv" {
 		_, err := io.WriteString(opts.session.Stdout, statement.CSV())
-		return errors.Join(faults, unreached, err)
+		return errors.Join(failed, err)
 	}
 
 	if statement.Lines == nil {
 		opts.session.Say("no company has promised you anything")
 	}
-	return errors.Join(faults, unreached, opts.session.Show(statement, func(w io.Writer) {
+	return errors.Join(failed, opts.session.Show(statement, func(w io.Writer) {
 		render.WriteTable(w, statement.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l debts.Line) []string {
 			return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10),
 				strconv.FormatInt(l.Accesses, 10),

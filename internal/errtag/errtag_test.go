@@ -3,7 +3,7 @@ package errtag_test
 import (
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/dcann/dcann/internal/errtag"
@@ -12,28 +12,29 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Hints must reach wrapped and joined errors, and appear only once if WithHints is called twice.
-func TestWithHintsInsertsEachHintAfterItsError(t *testing.T) {
-	noGrant := errtag.New(": see dcann grant list")
-	noLink := errtag.New(": see dcann link list")
-	bothLive := errtag.New(". To end both: dcann grant revoke %s")
+func TestHintsReachWrappedAndJoinedErrors(t *testing.T) {
+	noGrant := errtag.New("To see your grants: dcann grant list")
+	noLink := errtag.New("To see your links: dcann link list")
+	bothLive := errtag.New("To end both: dcann grant revoke %s")
 
 	missing := noGrant.Of(registry.Errorf(registry.NotFound, "no grant"))
 	nested := bothLive.Of(fmt.Errorf("both live: %w", noLink.Of(errors.New("no link"))), "bciq")
-	hinted := errtag.WithHints(errors.Join(missing, nested, missing))
-	err := errtag.WithHints(fmt.Errorf("%w (later)", hinted))
+	err := fmt.Errorf("%w (later)", errors.Join(missing, nested))
 
-	const want = "no grant: see dcann grant list\n" +
-		"both live: no link: see dcann link list. To end both: dcann grant revoke bciq\n" +
-		"no grant: see dcann grant list (later)"
-	if err.Error() != want || !errors.Is(err, registry.NotFound) || !errors.Is(err, noLink) {
-		t.Errorf("got\n%v\nexpected, with its kind and its tags,\n%s", err, want)
+	want := []string{"To see your grants: dcann grant list", "To see your links: dcann link list", "To end both: dcann grant revoke bciq"}
+	if got := errtag.Hints(err); !slices.Equal(got, want) {
+		t.Errorf("the hints are %q: expected %q", got, want)
+	}
+
+	const text = "no grant\nboth live: no link (later)"
+	if err.Error() != text || !errors.Is(err, registry.NotFound) || !errors.Is(err, noLink) {
+		t.Errorf("got\n%v\nexpected, with its kind and its tags,\n%s", err, text)
 	}
 }
 
 func TestTagsWithTheSameHintDiffer(t *testing.T) {
-	one := errtag.New(": try again")
-	other := errtag.New(": try again")
+	one := errtag.New("Try again.")
+	other := errtag.New("Try again.")
 
 	if errors.Is(one.Of(errors.New("failed")), other) {
 		t.Error("an error matches a tag that it does not have")
@@ -50,7 +51,7 @@ func TestWalletErrorKeepsItsType(t *testing.T) {
 	if _, ok := err.(*registry.Error); !ok || !errors.Is(err, errtag.ErasedElsewhere) || !errors.Is(err, registry.Gone) {
 		t.Fatalf("the error is %#v: expected a *registry.Error of the kind Gone, with the tag ErasedElsewhere", err)
 	}
-	if text := errtag.WithHints(err).Error(); !strings.HasSuffix(text, errtag.ErasedElsewhere.Error()) {
-		t.Errorf("no hint in %q", text)
+	if hints := errtag.Hints(err); !slices.Equal(hints, []string{errtag.ErasedElsewhere.Error()}) {
+		t.Errorf("the hints are %q: expected that of the tag", hints)
 	}
 }
