@@ -15,8 +15,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	serverprocess "github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/service"
 )
@@ -48,7 +48,7 @@ func prepareTests() {
 	outbound.Dial = inMemory.dial
 	service.Listen = inMemory.listen
 	skipDNSInVirtualTime()
-	serverprocess.SetDefaultLog = func(*slog.Logger) {}
+	settings.SetDefaultLog = func(*slog.Logger) {}
 	nodeconfig.Clock = steadyClocks{}
 	http.DefaultTransport = unpooledTransport{}
 	// The first call makes the runtime's channels for signals, which must belong to no bubble.

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	processflags "github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // Every path setting of every server rejects an unexpanded ~ or $. Otherwise "data: ~/registry" would create a
@@ -62,7 +62,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			// A flag's annotation says that it holds a path. The path of a key or a socket follows a prefix.
-			for mark, prefix := range map[string]string{processflags.IsPath: "", processflags.IsKey: "sign-1=", processflags.IsSocket: "unix:"} {
+			for mark, prefix := range map[string]string{settings.IsPath: "", settings.IsKey: "sign-1=", settings.IsSocket: "unix:"} {
 				if _, marked := f.Annotations[mark]; marked {
 					try(strings.Fields(c.CommandPath())[1:], f, prefix)
 				}

@@ -21,8 +21,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
@@ -33,8 +32,8 @@ import (
 )
 
 // Kind is the server.
-var Kind = server.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
-	Store: accountsFile, New: func() server.Role { return server.Proved(new(role)) }}
+var Kind = settings.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
+	Store: accountsFile, New: func() settings.Role { return settings.Proved(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -72,7 +71,7 @@ the customer has two linked passports until then.`,
 		Example:     "  dcann attestor release --config attestor.yaml customer-4711",
 		Args:        cli.Exactly("ACCOUNT|PASSPORT"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
-	}, func(ctx context.Context, o *server.Operator, args []string) error {
+	}, func(ctx context.Context, o *settings.Operator, args []string) error {
 		if err := cli.ConfirmLoss(ctx, a, "after this, the account can be linked to a second passport while the first link is valid"); err != nil {
 			return err
 		}
@@ -100,7 +99,7 @@ type role struct {
 	days                  int
 }
 
-func (r *role) Add(s *server.Settings) {
+func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	p := &r.config.Provider
 	f.StringSliceVar(&r.kinds, "kind", nil, "kinds to attest, comma-separated: passport, mobile, broadband or bank")
@@ -122,10 +121,10 @@ func (r *role) Add(s *server.Settings) {
 		"scopes to request besides openid (default: profile, phone or address, depending on the kind)")
 	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "require one of these acr values (default: accept any login)")
 	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: map a claim to the provider's name for it, such as iban=account_iban")
-	process.Annotate(f, process.IsPath, "oidc-client-secret-file", "oidc-client-key")
+	settings.Annotate(f, settings.IsPath, "oidc-client-secret-file", "oidc-client-key")
 }
 
-func (r *role) Check(*server.Settings) (err error) {
+func (r *role) Check(*settings.Settings) (err error) {
 	c := &r.config
 	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
 		return program.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
@@ -189,7 +188,7 @@ func (r *role) checkProvider() error {
 	return nil
 }
 
-func (r *role) Load(s *server.Settings) (err error) {
+func (r *role) Load(s *settings.Settings) (err error) {
 	p := &r.config.Provider
 	if r.keyFile != "" {
 		if p.Key, err = readClientKey(s.Session.Keyring(), r.keyFile); err != nil {
@@ -234,7 +233,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	return u, nil
 }
 
-func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+func (r *role) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
 	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -274,7 +273,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return links, err
 	}))
 
-	return &server.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
+	return &settings.Parts{Public: handler, Admin: admin, Run: settings.Runs(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.List {
 			return readiness.List{
 				readiness.Fail.Check("attesting", handler.NotReady()),

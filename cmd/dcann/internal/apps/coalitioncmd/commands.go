@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // The calls at the operator's socket.
@@ -57,7 +57,7 @@ they have no added noise, so they reveal when a single person joins.`,
 		Example:     "  dcann coalition status --config coalition.yaml",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+	}, func(ctx context.Context, o *settings.Operator, _ []string) error {
 		var s coalition.Status
 		if err := o.Call(ctx, http.MethodPost, pathStatus, nil, &s); err != nil {
 			return err
@@ -105,7 +105,7 @@ func warnIfFew(a *program.Session, n int) bool {
 }
 
 // askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
-func askIfFew(ctx context.Context, a *program.Session, o *server.Operator) (asked bool, _ error) {
+func askIfFew(ctx context.Context, a *program.Session, o *settings.Operator) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {
 		return false, err
@@ -131,7 +131,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 	}
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
-	return serving.Operating(Kind, a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
+	return serving.Operating(Kind, a, c, func(ctx context.Context, o *settings.Operator, _ []string) (err error) {
 		var asked bool
 		if (&cli.Prompt{Session: a}).Asks() {
 			if asked, err = askIfFew(ctx, a, o); err != nil {

@@ -18,8 +18,7 @@ import (
 	"github.com/dcann/dcann/apps/coalition/compare"
 	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/input"
@@ -33,8 +32,8 @@ import (
 )
 
 // Kind is the server.
-var Kind = server.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
-	Store: rowsFile, New: func() server.Role { return server.Proved(new(role)) }}
+var Kind = settings.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
+	Store: rowsFile, New: func() settings.Role { return settings.Proved(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
@@ -51,7 +50,7 @@ type role struct {
 	private                  bool
 }
 
-func (r *role) Add(s *server.Settings) {
+func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	f.StringVar(&r.questions, "questions", "", "JSON file with the questions and their ranges")
 	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "the offer's purpose; must be an accredited use in the record")
@@ -63,10 +62,10 @@ func (r *role) Add(s *server.Settings) {
 	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for an unreachable vault: 0 to 168h")
 	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "maximum members per vault; no table is published while a vault exceeds it")
 	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
-	process.Annotate(f, process.IsPath, "questions")
+	settings.Annotate(f, settings.IsPath, "questions")
 }
 
-func (r *role) Check(*server.Settings) (err error) {
+func (r *role) Check(*settings.Settings) (err error) {
 	switch {
 	case r.questions == "" || len(r.classes) == 0:
 		return errors.New("--questions and --class are required: see dcann coalition --help")
@@ -97,11 +96,11 @@ func (r *role) Check(*server.Settings) (err error) {
 	}
 	r.config.Listing = l
 
-	return cmp.Or(server.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
-		server.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+	return cmp.Or(settings.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
+		settings.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
 }
 
-func (r *role) Load(*server.Settings) error {
+func (r *role) Load(*settings.Settings) error {
 	text, err := program.ReadJSON(r.questions, 4*compare.MaxQuestions)
 	if err == nil {
 		r.config.Questions, err = parseQuestions(text)
@@ -130,7 +129,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 	return prefix + strings.TrimPrefix(name, prefix), err
 }
 
-func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+func (r *role) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
 	transport, err := env.Session.Network().Transport()
 	if !r.private { // package company adds localhost, where both parties are of test countries
 		transport, err = env.Session.Network().GuardedTransport()
@@ -169,7 +168,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))
 
-	return &server.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
+	return &settings.Parts{Public: c.Handler(), Admin: admin, Run: settings.Runs(c.Run),
 		Checks: func() readiness.List { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()
@@ -192,7 +191,7 @@ func checks(s coalition.Status) readiness.List {
 }
 
 // providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
-func providers(ctx context.Context, r *server.Registries) (all []registry.ID, failed error) {
+func providers(ctx context.Context, r *settings.Registries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		listed, err := providersIn(ctx, r, country)
 		for _, entry := range listed {
@@ -203,7 +202,7 @@ func providers(ctx context.Context, r *server.Registries) (all []registry.ID, fa
 	return all, failed
 }
 
-func providersIn(ctx context.Context, r *server.Registries, country registry.Country) ([]client.DirectoryEntry, error) {
+func providersIn(ctx context.Context, r *settings.Registries, country registry.Country) ([]client.DirectoryEntry, error) {
 	home, err := r.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
@@ -71,7 +71,7 @@ customer data, your signing key, the login keys or your settings.`,
   dcann connector backup --config connector.yaml --keep 7`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
-	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+	}, func(ctx context.Context, o *settings.Operator, _ []string) error {
 		if err := output.Configure(a, o.Backups); err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ customer data, your signing key, the login keys or your settings.`,
 
 var errIncomplete = errors.New("the connector sent an incomplete backup: see its log")
 
-func openBackup(ctx context.Context, o *server.Operator) (backups.Stream, error) {
+func openBackup(ctx context.Context, o *settings.Operator) (backups.Stream, error) {
 	answer, err := o.Stream(ctx, http.MethodPost, pathBackup, nil)
 	if err != nil {
 		return backups.Stream{}, err

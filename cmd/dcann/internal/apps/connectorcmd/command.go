@@ -10,12 +10,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // Kind is the server.
-var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
-	Secrets: true, Backups: true, Store: rowsFile, New: func() server.Role { return server.Proved(new(role)) }}
+var Kind = settings.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
+	Secrets: true, Backups: true, Store: rowsFile, New: func() settings.Role { return settings.Proved(new(role)) }}
 
 // NewCommand returns dcann connector.
 func NewCommand(a *program.Session) *cobra.Command {

@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
@@ -141,7 +141,7 @@ func (o *initOptions) run(ctx context.Context) error {
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
 	s := Kind.Share(o.session, nil)
 	r := roleOf(s)
-	if err := process.SetFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
+	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
 		return "", none, err
 	}
 

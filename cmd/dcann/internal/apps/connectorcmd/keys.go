@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 )
 
@@ -33,7 +33,7 @@ Restart your applications afterwards, because they may have cached the old publi
 		Example:     "  dcann connector rotate-keys --config connector.yaml",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Quick},
-	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+	}, func(ctx context.Context, o *settings.Operator, _ []string) error {
 		if err := o.Call(ctx, http.MethodPost, pathRotateKeys, nil, nil); err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/input"
@@ -50,7 +50,7 @@ delete them again. The login keys are new, so logins in progress must start agai
 	return c
 }
 
-func runRestore(ctx context.Context, a *program.Session, s *server.Settings, o *backupflags.Restore, args []string) error {
+func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o *backupflags.Restore, args []string) error {
 	if err := o.Begin(a); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func runRestore(ctx context.Context, a *program.Session, s *server.Settings, o *
 	return a.Did(done, "restored the %s", describeBackup(done))
 }
 
-func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (none connector.Backup, err error) {
+func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) (none connector.Backup, err error) {
 	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return none, err
@@ -114,7 +114,7 @@ func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (n
 }
 
 // announceContacts says whom the restored connector will call. It cannot find out whether the original still runs.
-func announceContacts(ctx context.Context, s *server.Settings, rows storage.Rows) {
+func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Rows) {
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
 

@@ -16,8 +16,7 @@ import (
 	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/apps/storage/postgres"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/limit"
@@ -28,8 +27,8 @@ import (
 
 const rowsFile = "connector.db"
 
-func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
-	process.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
+func (r *role) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, err error) {
+	settings.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
@@ -75,9 +74,9 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	admin.Handle("POST "+pathBackupName, adminrpc.Handle(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
-	return &server.Parts{Public: check.guard(c.Public), Admin: admin,
+	return &settings.Parts{Public: check.guard(c.Public), Admin: admin,
 		Checks: func() readiness.List { return append(c.Checks(), readiness.Fail.Check("rollback", check.err())) },
-		Describe: func(ready *server.Readiness) {
+		Describe: func(ready *settings.Readiness) {
 			ready.Issuer = config.URL
 			ready.API = "http://" + listener.Addr().String()
 		},
@@ -99,7 +98,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 }
 
 // serveAPI answers until ctx ends. Requests under way then get the server's grace.
-func serveAPI(ctx context.Context, env *server.Env, l net.Listener, api http.Handler) error {
+func serveAPI(ctx context.Context, env *settings.Env, l net.Listener, api http.Handler) error {
 	var running service.Handlers
 	defer running.End()
 	api = env.Drain.Handler(service.NoStoreByDefault(api))

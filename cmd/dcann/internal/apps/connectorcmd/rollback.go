@@ -9,8 +9,7 @@ import (
 
 	"github.com/dcann/dcann/apps/connector"
 	"github.com/dcann/dcann/apps/storage"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
@@ -18,14 +17,14 @@ import (
 // rollbackCheck holds a connector whose store is older than its own backups. Such a store may have deleted customers, and login
 // keys that were replaced after a leak.
 type rollbackCheck struct {
-	env  *server.Env
+	env  *settings.Env
 	rows storage.Rows
 	runs *lastbackup.Runs
 	held atomic.Pointer[error]
 }
 
 // newRollbackCheck compares the store with backup-dir.
-func (r *role) newRollbackCheck(ctx context.Context, env *server.Env, rows storage.Rows, last *lastbackup.Record) *rollbackCheck {
+func (r *role) newRollbackCheck(ctx context.Context, env *settings.Env, rows storage.Rows, last *lastbackup.Record) *rollbackCheck {
 	c := &rollbackCheck{env: env, rows: rows, runs: lastbackup.OpenRuns(env.Service.Data)}
 
 	lastRun := c.runs.Last().To
@@ -91,7 +90,7 @@ func (c *rollbackCheck) err() error {
 func (c *rollbackCheck) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.err() != nil {
-			server.Text(w, http.StatusServiceUnavailable, "this connector may have lost data, and waits for its operator")
+			settings.Text(w, http.StatusServiceUnavailable, "this connector may have lost data, and waits for its operator")
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -111,7 +110,7 @@ func (c *rollbackCheck) serveName(r *http.Request) (struct{}, error) {
 }
 
 // Forecast looks for a later backup without opening the store, which a running connector has locked.
-func (r *role) Forecast(s *server.Settings) []string {
+func (r *role) Forecast(s *settings.Settings) []string {
 	var names []string
 	if r.store == "" { // a shared store may be further than this connector has seen
 		names = backups.ListLocalNames(s.BackupEnv(), s.Backups.Dir)
@@ -121,5 +120,5 @@ func (r *role) Forecast(s *server.Settings) []string {
 	if !found || !later.Time.After(r.acceptLoss) {
 		return nil
 	}
-	return []string{process.WillHold + errBehind(later).Error()}
+	return []string{settings.WillHold + errBehind(later).Error()}
 }

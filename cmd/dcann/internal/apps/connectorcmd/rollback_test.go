@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
@@ -37,7 +37,7 @@ func TestSharedStoreIsComparedOnlyAfterUpgradedConnectorBacksUp(t *testing.T) {
 				dir := t.TempDir()
 				start := func(data string) *rollbackCheck {
 					time.Sleep(time.Minute)
-					env := &server.Env{Settings: Kind.NewSettings(&program.Session{Now: time.Now}), Log: slog.New(slog.DiscardHandler)}
+					env := &settings.Env{Settings: Kind.NewSettings(&program.Session{Now: time.Now}), Log: slog.New(slog.DiscardHandler)}
 					env.Service.Data, env.Backups.Dir = data, dir
 					return (&role{store: row.store}).newRollbackCheck(t.Context(), env, rows, lastbackup.Open(data))
 				}

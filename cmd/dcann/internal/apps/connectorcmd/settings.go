@@ -17,8 +17,7 @@ import (
 	"github.com/dcann/dcann/apps/connector/news"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -34,18 +33,18 @@ type role struct {
 	private    bool
 	acceptLoss time.Time
 
-	defaults, scopes, applications, wallets, offers process.Tree
+	defaults, scopes, applications, wallets, offers settings.Tree
 }
 
-func roleOf(s *server.Settings) *role { return server.Unwrap(s.Role).(*role) }
+func roleOf(s *settings.Settings) *role { return settings.Unwrap(s.Role).(*role) }
 
-func (r *role) Add(s *server.Settings) {
+func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	c := &r.settings
 	f.StringVar(&c.URL, "url", "",
 		"issuer `URL`, where browsers reach --http on your accredited domain; may include a path")
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
-	process.Annotate(f, server.IsAddress, "api")
+	settings.Annotate(f, settings.IsAddress, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")
@@ -62,7 +61,7 @@ func (r *role) Add(s *server.Settings) {
 	f.Var(&r.offers, "offers", "the offers to publish, by id: title, tags, scopes, application, redirect-uri")
 }
 
-func (r *role) Check(s *server.Settings) error {
+func (r *role) Check(s *settings.Settings) error {
 	r.settings.URL = strings.TrimSuffix(input.Trim(r.settings.URL), "/")
 	if _, _, err := net.SplitHostPort(r.api); err != nil {
 		return fmt.Errorf("--api is %q: expected host:port", r.api)
@@ -71,10 +70,10 @@ func (r *role) Check(s *server.Settings) error {
 		return errors.New("the setting 'epoch' is 0: expected the company's ownership epoch, " +
 			"which starts at 1 (dcann org show prints it)")
 	}
-	return cmp.Or(s.Require("url"), server.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
+	return cmp.Or(s.Require("url"), settings.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
 }
 
-func (r *role) Load(s *server.Settings) error {
+func (r *role) Load(s *settings.Settings) error {
 	if err := r.readTrees(); err != nil {
 		return err
 	}
@@ -90,8 +89,8 @@ func (r *role) readTrees() error {
 	r.settings.Scopes = login.Scopes{}
 	for _, part := range []struct {
 		name string
-		tree *process.Tree
-		add  func(process.Entry) error
+		tree *settings.Tree
+		add  func(settings.Entry) error
 	}{
 		{"scopes", &r.scopes, r.addScope}, {"applications", &r.applications, r.addApplication},
 		{"wallets", &r.wallets, r.addWallet}, {"offers", &r.offers, r.addOffer},
@@ -113,13 +112,13 @@ func (r *role) readTrees() error {
 	return nil
 }
 
-func (r *role) addScope(e process.Entry) error {
+func (r *role) addScope(e settings.Entry) error {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	read := companycmd.AddAsk(f)
 	months := f.Int("months", 0, "")
 	f.Lookup("since").Hidden = true
 	f.Lookup("redirect-uri").Hidden = true
-	process.Annotate(f, process.IsPath, "terms-file")
+	settings.Annotate(f, settings.IsPath, "terms-file")
 	if err := e.Apply(f); err != nil {
 		return err
 	}
@@ -152,7 +151,7 @@ func (r *role) addScope(e process.Entry) error {
 }
 
 // parseApplication reads the settings of an application. Only the returned functions open the files of its secrets.
-func parseApplication(e process.Entry) (a customers.Application, secret, webhookSecret func() ([]string, error), err error) {
+func parseApplication(e settings.Entry) (a customers.Application, secret, webhookSecret func() ([]string, error), err error) {
 	a.ID = e.Name
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
@@ -166,7 +165,7 @@ func parseApplication(e process.Entry) (a customers.Application, secret, webhook
 	return a, secret, webhookSecret, err
 }
 
-func (r *role) addApplication(e process.Entry) error {
+func (r *role) addApplication(e settings.Entry) error {
 	a, secret, webhookSecret, err := parseApplication(e)
 	if err != nil {
 		return err
@@ -204,7 +203,7 @@ func (r *role) addApplication(e process.Entry) error {
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")
-	process.Annotate(f, process.IsPath, name+"-file")
+	settings.Annotate(f, settings.IsPath, name+"-file")
 
 	return func() ([]string, error) {
 		if *file != "" && *text != "" {
@@ -236,7 +235,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	}
 }
 
-func (r *role) addWallet(e process.Entry) error {
+func (r *role) addWallet(e settings.Entry) error {
 	urls, err := e.Values()
 	if err != nil || len(urls) != 1 {
 		return fmt.Errorf("expected one URL after the wallet's name (line %d)", e.Line)
@@ -245,7 +244,7 @@ func (r *role) addWallet(e process.Entry) error {
 	return nil
 }
 
-func (r *role) addOffer(e process.Entry) (err error) {
+func (r *role) addOffer(e settings.Entry) (err error) {
 	o := news.Offer{}
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringVar(&o.Title, "title", "", "")

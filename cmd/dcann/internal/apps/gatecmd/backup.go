@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/input"
@@ -95,7 +95,7 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 }
 
 // providerIn returns the provider in the settings, or "" if they name none.
-func providerIn(s *server.Settings) registry.ID {
+func providerIn(s *settings.Settings) registry.ID {
 	return registry.ID(input.Token(s.Flags.Lookup(Kind.Organisation).Value.String()))
 }
 

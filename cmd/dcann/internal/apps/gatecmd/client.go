@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 )
 
@@ -19,7 +19,7 @@ type operator struct {
 	client adminrpc.Client
 }
 
-func newOperator(a *program.Session, o *server.Operator) *operator {
+func newOperator(a *program.Session, o *settings.Operator) *operator {
 	o.Gate = true
 	return &operator{a, o.Client}
 }

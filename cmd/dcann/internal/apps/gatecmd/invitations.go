@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // profileChanges has the members of gate.Profile that a call sets.
@@ -43,7 +43,7 @@ func addProfileFlags(c *cobra.Command) func() profileChanges {
 	f := c.Flags()
 	f.StringVar(&t.Label, "label", "", "your own name or number for the customer; visible only to you")
 	f.StringVar(&t.Plan, "plan", "", "the customer's plan name, for billing")
-	f.Var(process.Size[int64]{Bytes: &t.QuotaBytes}, "quota",
+	f.Var(settings.Size[int64]{Bytes: &t.QuotaBytes}, "quota",
 		"storage quota, such as 50GiB; overrides the gate's max-bytes")
 	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "maximum number of files; overrides the gate's max-files")
 	return func() profileChanges {

@@ -8,19 +8,19 @@ import (
 	"path/filepath"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // This file keeps the revocation journal out of the data directory. A restored copy of that directory would roll back the
 // store and the journal together, and so revive revoked grants.
 
-func (r *role) revocationsPath(s *server.Settings) string {
+func (r *role) revocationsPath(s *settings.Settings) string {
 	return cmp.Or(r.revocations, filepath.Join(s.Service.Data, revocationsFile))
 }
 
 // checkJournalPath refuses to start a new store beside its journal, and to start a new journal while the old one is still in
 // the data directory.
-func (r *role) checkJournalPath(s *server.Settings) error {
+func (r *role) checkJournalPath(s *settings.Settings) error {
 	journal := r.revocationsPath(s)
 	former := filepath.Join(s.Service.Data, revocationsFile)
 	if _, err := os.Stat(former); err == nil && isAbsent(journal) {
@@ -37,13 +37,13 @@ func (r *role) checkJournalPath(s *server.Settings) error {
 }
 
 // lacksJournal reports whether a local store has no journal.
-func (r *role) lacksJournal(s *server.Settings) bool {
+func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
 // Forecast looks for a lost journal without opening the store, which a running gate has locked. So it cannot tell a store that has
 // run from one that was just restored.
-func (r *role) Forecast(s *server.Settings) []string {
+func (r *role) Forecast(s *settings.Settings) []string {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)
 	}
@@ -53,7 +53,7 @@ func (r *role) Forecast(s *server.Settings) []string {
 }
 
 // Warnings tells the provider of an existing gate to move its journal.
-func (r *role) Warnings(s *server.Settings) []string {
+func (r *role) Warnings(s *settings.Settings) []string {
 	if !r.journalIsBesideStore(s) {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (r *role) Warnings(s *server.Settings) []string {
 }
 
 // journalIsBesideStore reports whether the data directory has both. That is acceptable in a test country.
-func (r *role) journalIsBesideStore(s *server.Settings) bool {
+func (r *role) journalIsBesideStore(s *settings.Settings) bool {
 	if r.stores.store != "" || s.Organisation().Country().UserAssigned() {
 		return false
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/service"
@@ -30,7 +30,7 @@ import (
 // restoreOptions are the flags of dcann gate restore.
 type restoreOptions struct {
 	backupflags.Restore
-	settings *server.Settings
+	settings *settings.Settings
 	role     *role
 	replay   []string
 	migrate  bool

@@ -11,8 +11,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -34,10 +33,10 @@ type role struct {
 	minFree     uint64
 	acceptLoss  lossFlag
 	outage      time.Duration
-	follow      server.Follow
+	follow      settings.Follow
 }
 
-func (r *role) Add(s *server.Settings) {
+func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	r.stores.add(f)
 	r.addLimits(f)
@@ -58,7 +57,7 @@ func (r *role) Add(s *server.Settings) {
 	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often to read and verify all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
 		"start once although data is lost; the gate's error gives the value, such as 2026-07-01T12:00:00Z/journal+files")
-	process.Annotate(f, process.IsPath, "revocations")
+	settings.Annotate(f, settings.IsPath, "revocations")
 }
 
 // lossFlag is a time by RFC 3339, and after a slash the parts of the gate's data that were missing then. It may be empty.
@@ -96,20 +95,20 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 
 	f.Int64Var(&l.Places, "max-places", l.Places, "maximum places per passport")
 	f.Int64Var(&l.Files, "max-files", l.Files, "maximum files per passport")
-	f.Var(process.Size[int64]{Bytes: &l.Bytes}, "max-bytes", "storage quota per passport, in bytes or as 512MiB")
-	f.Var(process.Size[int64]{Bytes: &l.FileBytes}, "max-file-bytes", "maximum file size")
+	f.Var(settings.Size[int64]{Bytes: &l.Bytes}, "max-bytes", "storage quota per passport, in bytes or as 512MiB")
+	f.Var(settings.Size[int64]{Bytes: &l.FileBytes}, "max-file-bytes", "maximum file size")
 	f.Int64Var(&l.Grants, "max-grants", l.Grants, "maximum live grants per passport")
 	f.Int64Var(&l.Deposits, "max-deposits", l.Deposits, "maximum new grants per passport per day")
 	f.Int64Var(&l.AppendFiles, "max-append-files", l.AppendFiles, "maximum files that a company can append per grant")
-	f.Var(process.Size[int64]{Bytes: &l.AppendBytes}, "max-append-bytes", "maximum bytes that a company can append per grant")
+	f.Var(settings.Size[int64]{Bytes: &l.AppendBytes}, "max-append-bytes", "maximum bytes that a company can append per grant")
 	f.Float64Var(&l.RequestsPerSecond, "requests-per-second", l.RequestsPerSecond, "rate limit per client address, or never to disable")
 	f.Float64Var(&l.LookupsPerSecond, "lookups-per-second", l.LookupsPerSecond,
 		"rate limit per client address for requests that cause a registry lookup, or never to disable")
-	f.Var(process.Size[uint64]{Bytes: &r.minFree}, "min-free", "reject uploads when free space under --data falls below this")
+	f.Var(settings.Size[uint64]{Bytes: &r.minFree}, "min-free", "reject uploads when free space under --data falls below this")
 	program.AllowNever(f, "-1", "requests-per-second", "lookups-per-second")
 }
 
-func (r *role) Check(s *server.Settings) error {
+func (r *role) Check(s *settings.Settings) error {
 	if err := gate.CheckOffer(r.price, r.terms); err != nil {
 		return program.Usagef("%v", err)
 	}
@@ -119,7 +118,7 @@ func (r *role) Check(s *server.Settings) error {
 	if r.scrubEvery < 24*time.Hour {
 		return program.Usagef("--scrub-files-every is %s: expected at least 24h", r.scrubEvery)
 	}
-	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
+	return cmp.Or(checkLimits(s.Flags), r.stores.check(), settings.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }
 
 // checkLimits refuses 0, which means the default to package gate, and "none" or "no limit" to people.
@@ -138,10 +137,10 @@ func checkLimits(flags *pflag.FlagSet) (err error) {
 }
 
 // Load leaves out the database and the bucket, which cannot be opened without a write or a connection.
-func (r *role) Load(s *server.Settings) error {
+func (r *role) Load(s *settings.Settings) error {
 	return cmp.Or(r.checkJournalPath(s), r.stores.loadUpstream(s.Service.Data))
 }
 
-func (r *role) Writes(s *server.Settings) []string {
+func (r *role) Writes(s *settings.Settings) []string {
 	return []string{filepath.Dir(r.revocationsPath(s))}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/apps/storage/dir"
 	"github.com/dcann/dcann/apps/storage/postgres"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -52,7 +52,7 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 	f.StringVar(&s.upstream, "upstream", "", "URL of an existing vault that stores the files: WebDAV, Solid or another HTTP store")
 	f.StringVar(&s.upstreamAuth, "upstream-auth-file", "",
 		"file with the gate's Authorization header for --upstream, such as: Bearer …")
-	process.Annotate(f, process.IsPath, "upstream-auth-file")
+	settings.Annotate(f, settings.IsPath, "upstream-auth-file")
 }
 
 func (s *storeSettings) check() error {

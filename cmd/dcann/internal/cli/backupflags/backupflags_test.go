@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 )
 
@@ -28,7 +28,7 @@ func saveWithFlags(t *testing.T, stdout io.Writer, from backups.Source, flags ..
 	}
 
 	s := &program.Session{Command: c, Stdout: stdout, Stderr: io.Discard, Now: time.Now}
-	if err := output.Configure(s, process.BackupSettings{}); err != nil {
+	if err := output.Configure(s, settings.BackupSettings{}); err != nil {
 		return err
 	}
 	return output.SaveAndPrint(t.Context(), s, from)
@@ -100,7 +100,7 @@ func TestEachRecipientOpensTheBackup(t *testing.T) {
 	}
 
 	for identity, backup := range map[string]io.Reader{first.String(): &binary, second.String(): &armored} {
-		in := Identities{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, process.BackupSettings{})
+		in := Identities{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, settings.BackupSettings{})
 		r, err := in.Open(t.Context(), "-")
 		if err != nil {
 			t.Fatal(err)

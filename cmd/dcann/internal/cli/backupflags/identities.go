@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/input"
 )
@@ -25,9 +25,9 @@ func (files *Identities) AddTo(c *cobra.Command) {
 }
 
 // Input returns a reader of backups with these keys.
-func (files Identities) Input(s *program.Session, settings process.BackupSettings) *backups.Input {
+func (files Identities) Input(s *program.Session, where settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
-		if process.IsAgeSecret(path) {
+		if settings.IsAgeSecret(path) {
 			return nil, program.Usagef("--identity is a secret key: expected the name of a file that has the key")
 		}
 		identities, err := readIdentities(s, path)
@@ -36,7 +36,7 @@ func (files Identities) Input(s *program.Session, settings process.BackupSetting
 		}
 		return identities, nil
 	}
-	return &backups.Input{Env: Env(s, settings), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
+	return &backups.Input{Env: Env(s, where), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
 }
 
 // readIdentities reads a file of age-keygen, or standard input for "-". The file may be encrypted with a passphrase.
@@ -60,7 +60,7 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 		return nil, err
 	}
 
-	identities, err := age.ParseIdentities(process.TrimLines(string(text)))
+	identities, err := age.ParseIdentities(settings.TrimLines(string(text)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: expected a file of age-keygen, with a line that begins with AGE-SECRET-KEY-", err)
 	}

@@ -15,15 +15,15 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/s3"
 )
 
 // Env returns the environment of a command's backup or restore.
-func Env(s *program.Session, settings process.BackupSettings) backups.Env {
-	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: settings.ServerOptions()}
+func Env(s *program.Session, where settings.BackupSettings) backups.Env {
+	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: where.ServerOptions()}
 	if s.RetryIsGiven() {
 		env.Retry = &s.Retry
 	}
@@ -72,22 +72,22 @@ func (o *Output) AddTo(c *cobra.Command) {
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
 	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
-	f.Var(process.Size[uint64]{Bytes: &o.MinFree}, "min-free", "fail rather than leave less than this much free space in the directory")
+	f.Var(settings.Size[uint64]{Bytes: &o.MinFree}, "min-free", "fail rather than leave less than this much free space in the directory")
 	f.DurationVar(&o.Every, "every", 0, "keep running, and back up at this `interval`, such as 24h")
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…), or none; can be repeated")
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
 }
 
 // Configure completes the flags with the server's settings, and checks them.
-func (o *Output) Configure(s *program.Session, settings process.BackupSettings) error {
-	o.Env = Env(s, settings)
+func (o *Output) Configure(s *program.Session, where settings.BackupSettings) error {
+	o.Env = Env(s, where)
 	o.Stdout = s.Stdout
-	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(settings) }
-	o.PlainChosen = slices.ContainsFunc(slices.Concat(settings.Recipients, o.recipients), process.IsNoRecipient)
+	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(where) }
+	o.PlainChosen = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.IsNoRecipient)
 
 	c := s.Command
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
-		o.Dir = cmp.Or(settings.Dir, o.defaultDir)
+		o.Dir = cmp.Or(where.Dir, o.defaultDir)
 	}
 	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // no message may repeat it: it can have a key
 		return program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
@@ -140,14 +140,14 @@ func (o *Output) SaveAndPrint(ctx context.Context, s *program.Session, from back
 }
 
 // readRecipients returns the keys of the settings and of the flags. Neither replaces the other: the operator may restore with any.
-func (o *Output) readRecipients(settings process.BackupSettings) ([]age.Recipient, error) {
-	all, err := settings.ParseRecipients()
+func (o *Output) readRecipients(where settings.BackupSettings) ([]age.Recipient, error) {
+	all, err := where.ParseRecipients()
 	if err != nil {
 		return nil, err
 	}
 
 	for _, value := range o.recipients {
-		recipients, err := process.ParseRecipients(value)
+		recipients, err := settings.ParseRecipients(value)
 		if err != nil {
 			return nil, fmt.Errorf("--recipient: %w", err)
 		}
@@ -160,7 +160,7 @@ func (o *Output) readRecipients(settings process.BackupSettings) ([]age.Recipien
 			return nil, fmt.Errorf("--recipients-file: %w", err)
 		}
 
-		recipients, err := process.ParseRecipients(string(text))
+		recipients, err := settings.ParseRecipients(string(text))
 		if err != nil {
 			return nil, fmt.Errorf("--recipients-file %s: %w", path, err)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/input"
 )
@@ -90,17 +90,17 @@ func (r *Restore) Begin(s *program.Session) error {
 }
 
 // Locate reads the command's arguments. An empty argument is not the default, so that an unset variable restores nothing.
-func (r *Restore) Locate(settings process.BackupSettings, args []string) error {
-	r.Input = r.identities.Input(r.session, settings)
+func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
+	r.Input = r.identities.Input(r.session, where)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)
-	r.BackupDir = settings.Dir
+	r.BackupDir = where.Dir
 	r.Timeline = strings.ToLower(input.Token(r.Timeline))
 
 	switch {
-	case len(args) == 0 && settings.Dir == "":
+	case len(args) == 0 && where.Dir == "":
 		return program.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
 	case len(args) == 0:
-		r.Destination = settings.Dir
+		r.Destination = where.Dir
 	case args[0] == "":
 		return program.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
 	case backups.IsDestination(args[0]):

@@ -1,4 +1,4 @@
-// Package serving makes the commands of a server.Kind: the one that runs it, systemd-unit, and those that call it.
+// Package serving makes the commands of a settings.Kind: the one that runs it, systemd-unit, and those that call it.
 package serving
 
 import (
@@ -9,12 +9,11 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // Command completes the command that runs a server, and gives it the command systemd-unit.
-func Command(k server.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
+func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
@@ -23,7 +22,7 @@ func Command(k server.Kind, a *program.Session, c *cobra.Command) *cobra.Command
 	}
 	c.RunE = func(c *cobra.Command, args []string) error { return s.Serve(c.Context(), args) }
 
-	unit := func(file string) (process.Unit, error) { return k.Unit(a, file) }
+	unit := func(file string) (settings.Unit, error) { return k.Unit(a, file) }
 	c.AddCommand(NewUnitCommand(a, k.Name, cmp.Or(k.Words, k.Name), unit))
 	return c
 }
@@ -36,7 +35,7 @@ func noArguments(c *cobra.Command, args []string) error {
 }
 
 // Operating completes a command that calls a running server.
-func Operating(k server.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *server.Operator, []string) error) *cobra.Command {
+func Operating(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.Operator, []string) error) *cobra.Command {
 	s := k.Share(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		operator, err := s.Operator()

@@ -9,12 +9,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // NewUnitCommand returns the command systemd-unit of a server. words are the command that runs the server, without
 // "dcann". describe reads the server's file, whose path is absolute. The environment does not count: a unit has none.
-func NewUnitCommand(a *program.Session, server, words string, describe func(file string) (process.Unit, error)) *cobra.Command {
+func NewUnitCommand(a *program.Session, server, words string, describe func(file string) (settings.Unit, error)) *cobra.Command {
 	first, _, _ := strings.Cut(words, " ")
 	name := "dcann-" + first
 	parent := "dcann " + words
@@ -53,9 +53,9 @@ the user dcann, that is the default instead.`,
 		if c.Flag("user").Changed {
 			u.User = *user
 		}
-		u.Arguments = process.CommandQuote(append(strings.Fields(words), "--config", file)...)
+		u.Arguments = settings.CommandQuote(append(strings.Fields(words), "--config", file)...)
 		if u.Watchdog > 0 { // scripts match the form that each unit has had
-			u.Arguments = words + " --config " + process.CommandQuote(file)
+			u.Arguments = words + " --config " + settings.CommandQuote(file)
 		}
 		return PrintUnit(a, u)
 	}
@@ -64,7 +64,7 @@ the user dcann, that is the default instead.`,
 }
 
 // PrintUnit prints a unit. Only a typed -o json wraps it in JSON: DCANN_OUTPUT must not spoil the file that the unit is written to.
-func PrintUnit(a *program.Session, u process.Unit) error {
+func PrintUnit(a *program.Session, u settings.Unit) error {
 	if a.Output != "json" || !a.Typed("output") {
 		return u.Write(a.Stdout)
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // NewCommand returns dcann config. A file that fits several kinds equally is taken for the first.
-func NewCommand(a *program.Session, kinds ...process.Kind) *cobra.Command {
+func NewCommand(a *program.Session, kinds ...settings.FileKind) *cobra.Command {
 	var name string
 	var show bool
 	var flagged, names []string
@@ -67,11 +67,11 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 	return cli.Group("config", "validate the configuration files of servers", "", c)
 }
 
-func checkFiles(a *program.Session, kinds []process.Kind, files []string, show bool) error {
-	var all []process.Checked
+func checkFiles(a *program.Session, kinds []settings.FileKind, files []string, show bool) error {
+	var all []settings.Checked
 	wrong := 0
 	for _, file := range files {
-		checked := process.Check(a, kinds, file)
+		checked := settings.Check(a, kinds, file)
 		if !show {
 			checked.Settings = nil
 		}
@@ -94,7 +94,7 @@ func checkFiles(a *program.Session, kinds []process.Kind, files []string, show b
 			for _, problem := range c.Problems {
 				fmt.Fprintln(w, " ", program.Visible(problem))
 			}
-			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s process.Setting) []string {
+			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s settings.Setting) []string {
 				return []string{"  " + s.Name, s.From, s.Value}
 			})
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/s3"
 )
@@ -61,25 +61,25 @@ func addAnyConfig(c *cobra.Command) {
 }
 
 // settingsToRead returns the backup settings of a command with addAnyConfig. A path among its arguments needs none.
-func settingsToRead(a *program.Session, c *cobra.Command, args []string) (process.BackupSettings, error) {
+func settingsToRead(a *program.Session, c *cobra.Command, args []string) (settings.BackupSettings, error) {
 	if len(args) > 0 && !s3.IsURL(args[0]) {
-		return process.BackupSettings{}, nil
+		return settings.BackupSettings{}, nil
 	}
 
 	config := c.Flags().Lookup("config")
 	if err := a.FromEnv(config); err != nil {
-		return process.BackupSettings{}, err
+		return settings.BackupSettings{}, err
 	}
-	return process.ReadBackupSettings(a, config.Value.String())
+	return settings.ReadBackupSettings(a, config.Value.String())
 }
 
-func runBackupList(ctx context.Context, a *program.Session, o backupListOptions, settings process.BackupSettings) error {
-	if settings.Dir == "" {
+func runBackupList(ctx context.Context, a *program.Session, o backupListOptions, where settings.BackupSettings) error {
+	if where.Dir == "" {
 		return program.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
 	}
-	in := backups.Input{Env: backupflags.Env(a, settings)}
+	in := backups.Input{Env: backupflags.Env(a, where)}
 	defer in.Close()
-	catalog, err := in.List(ctx, settings.Dir)
+	catalog, err := in.List(ctx, where.Dir)
 	if err != nil {
 		return err
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
@@ -35,9 +35,9 @@ func (o *nodeFlags) add(c *cobra.Command) {
 type admin struct {
 	adminrpc.Client
 	app     *program.Session
-	file    string                  // --config
-	name    string                  // of the node; empty if unknown
-	backups *process.BackupSettings // nil unless the file was read
+	file    string                   // --config
+	name    string                   // of the node; empty if unknown
+	backups *settings.BackupSettings // nil unless the file was read
 }
 
 // atNode completes a command that calls a running node.
@@ -105,11 +105,11 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 }
 
 // backupSettings returns the node's settings for backups.
-func (o *admin) backupSettings() (process.BackupSettings, error) {
+func (o *admin) backupSettings() (settings.BackupSettings, error) {
 	if o.backups != nil {
 		return *o.backups, nil
 	}
-	return process.ReadBackupSettings(o.app, o.file)
+	return settings.ReadBackupSettings(o.app, o.file)
 }
 
 // checkOperator refuses text that is not an operator's address.

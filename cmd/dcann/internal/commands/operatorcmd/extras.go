@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/setting"
@@ -139,26 +139,26 @@ func (x *extras) inherit(a *program.Session, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}
 	for _, m := range members {
-		settings, _ := process.SettingsIn(m.file) // it was just read
+		values, _ := settings.SettingsIn(m.file) // it was just read
 		fields := map[string]setting.Field{}
 		for _, field := range setting.Fields(m.config) {
 			fields[field.Name] = field
 		}
 
-		for _, name := range slices.Sorted(maps.Keys(settings)) {
+		for _, name := range slices.Sorted(maps.Keys(values)) {
 			first, isTaken := sources[name]
 			switch {
 			case fields[name].Is("own"), name == "listen", name == "ready-file":
-			case isTaken && first.value != settings[name]:
+			case isTaken && first.value != values[name]:
 				a.Say("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
 			case isTaken:
 			case fields[name].Is("path"):
 				x.take(m, name, fields[name].Value.String())
 			default:
-				x.settings[name] = settings[name]
+				x.settings[name] = values[name]
 			}
 			if !isTaken {
-				sources[name] = source{m.file, settings[name]}
+				sources[name] = source{m.file, values[name]}
 			}
 		}
 	}

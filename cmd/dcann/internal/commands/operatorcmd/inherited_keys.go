@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
 // listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all
@@ -72,8 +72,8 @@ func (m member) publicKeys(setting string) string {
 		return string(key.Public.Multikey())
 	}
 
-	settings, _ := process.SettingsIn(m.file) // it was just read
-	recipients := strings.Fields(strings.ReplaceAll(settings[setting], ",", " "))
+	values, _ := settings.SettingsIn(m.file) // it was just read
+	recipients := strings.Fields(strings.ReplaceAll(values[setting], ",", " "))
 	slices.Sort(recipients)
 	return strings.Join(recipients, " ")
 }

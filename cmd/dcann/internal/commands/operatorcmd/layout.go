@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 )
 
 // The files of a cluster directory, D, and of a node's directory in it, D/NAME.

@@ -8,29 +8,29 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/restore"
 )
 
 // compareWithBackups refuses a recovery that would drop writes which are backed up.
-func compareWithBackups(ctx context.Context, a *program.Session, settings process.BackupSettings, config node.Config,
+func compareWithBackups(ctx context.Context, a *program.Session, where settings.BackupSettings, config node.Config,
 	survivor node.Survivor) error {
 	if node.WasBehindBackups(config, restore.PresentTimeline(survivor.Timelines)) {
 		return errors.New("nothing was changed, because this node has seen backups with writes that it lacks. " +
 			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are a drill's, add --ignore-backups")
 	}
-	if settings.Dir == "" {
+	if where.Dir == "" {
 		a.Say("WARNING: the setting backup-dir is not set, so this node was not compared with the backups. Before you start it, "+
 			"run dcann backup list DIR: the name of a change file ends with its last Raft index and term. "+
 			"If one is past index %d or term %d, use dcann cluster reset and dcann restore instead", survivor.Index, survivor.Term)
 		return nil
 	}
 
-	in := backups.Input{Env: backupflags.Env(a, settings)}
+	in := backups.Input{Env: backupflags.Env(a, where)}
 	defer in.Close()
-	catalog, err := in.List(ctx, settings.Dir)
+	catalog, err := in.List(ctx, where.Dir)
 	if err != nil {
 		return fmt.Errorf("nothing was changed, because the backups may have writes that this node lacks: %w. "+
 			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/restore"
 	"github.com/dcann/dcann/node/state"
@@ -44,7 +44,7 @@ func TestRecoveryIsComparedWithBackups(t *testing.T) {
 			}
 		}
 
-		err := compareWithBackups(t.Context(), new(program.Session), process.BackupSettings{Dir: dir}, node.Config{Name: "n1"}, survivor)
+		err := compareWithBackups(t.Context(), new(program.Session), settings.BackupSettings{Dir: dir}, node.Config{Name: "n1"}, survivor)
 		if advice == "" && err != nil {
 			t.Errorf("beside %s: got %v, want no refusal", file, err)
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
@@ -108,13 +108,13 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 
-	var settings process.BackupSettings
+	var backupSettings settings.BackupSettings
 	onlyReads := o.Rehearsing || o.PlanOnly
 	switch {
-	case onlyReads && (o.config == "" || process.HasOnlyBackupSettings(o.config)):
-		settings, err = process.ReadBackupSettings(a, o.config)
+	case onlyReads && (o.config == "" || settings.HasOnlyBackupSettings(o.config)):
+		backupSettings, err = settings.ReadBackupSettings(a, o.config)
 	case f.Changed("config"):
-		config, settings, err = nodeconfig.SettingsOf(a, o.config)
+		config, backupSettings, err = nodeconfig.SettingsOf(a, o.config)
 	default:
 		err = program.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
 	}
@@ -122,7 +122,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 
-	if err := o.Locate(settings, args); err != nil {
+	if err := o.Locate(backupSettings, args); err != nil {
 		return config, err
 	}
 	if o.Rehearsing { // a test of certain files loses nothing

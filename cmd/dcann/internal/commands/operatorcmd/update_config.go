@@ -16,8 +16,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/outfile"
 	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/internal/retry"
@@ -225,7 +225,7 @@ func withVoters(path string, voters []peerrpc.Peer, cluster wire.Overview) (text
 	if err != nil {
 		return nil, false, err
 	}
-	text, err = process.ReplaceSetting(saved, path, "node", lines)
+	text, err = settings.ReplaceSetting(saved, path, "node", lines)
 	if err != nil {
 		return nil, false, err
 	}

@@ -7,20 +7,20 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 )
 
 // Node describes the file of dcann serve, for dcann config check.
-func Node() process.Kind {
-	return process.Kind{Name: "node", New: func(a *program.Session) (*pflag.FlagSet, func() []error) {
+func Node() settings.FileKind {
+	return settings.FileKind{Name: "node", New: func(a *program.Session) (*pflag.FlagSet, func() []error) {
 		s := new(nodeconfig.Settings)
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		s.Add(flags)
 		return flags, func() []error {
-			if err := process.Configure(a, flags); err != nil {
+			if err := settings.Configure(a, flags); err != nil {
 				return []error{err}
 			}
 			c, err := s.NodeConfig()
@@ -33,15 +33,15 @@ func Node() process.Kind {
 				c.CheckpointKey = "" // or it is reported twice
 			}
 			return append(c.CheckFiles(), key, s.CheckLog(), s.Backups.Check(), s.Backups.Forecast(c.RegistryCountry()),
-				forecastFounding(c), forecastHold(a, c, s.Backups), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
+				forecastFounding(c), forecastHold(a, c, s.Backups), settings.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}
 }
 
 // forecastHold returns a warning for a sole voter that is behind its backups.
-func forecastHold(a *program.Session, c node.Config, settings process.BackupSettings) error {
-	if err := node.ForecastHold(c, backups.ListLocalNames(backupflags.Env(a, settings), settings.Dir)); err != nil {
-		return process.Warning(process.WillHold + err.Error())
+func forecastHold(a *program.Session, c node.Config, where settings.BackupSettings) error {
+	if err := node.ForecastHold(c, backups.ListLocalNames(backupflags.Env(a, where), where.Dir)); err != nil {
+		return settings.Warning(settings.WillHold + err.Error())
 	}
 	return nil
 }
@@ -56,5 +56,5 @@ func forecastFounding(c node.Config) error {
 	if c.Admin == node.AdminOff {
 		warning += ", which needs the setting admin"
 	}
-	return process.Warning(warning)
+	return settings.Warning(warning)
 }

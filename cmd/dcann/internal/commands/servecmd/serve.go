@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node"
 )
@@ -56,9 +56,9 @@ dropped, and their number is logged.`,
 	}
 	s.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		lines := process.QueueLog(a)
+		lines := settings.QueueLog(a)
 		nodesInFile := !nodeconfig.IsGiven(a, c.Flags().Lookup("node"))
-		if err := process.Configure(a, c.LocalNonPersistentFlags()); err != nil {
+		if err := settings.Configure(a, c.LocalNonPersistentFlags()); err != nil {
 			return err
 		}
 		config, err := s.NodeConfig()
@@ -83,20 +83,20 @@ dropped, and their number is logged.`,
 		if err != nil {
 			return err
 		}
-		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
+		settings.SetDefaultLog(log) // some libraries use it, and would block on stderr
 
 		const ballastBytes = 64 << 20
-		config.MemoryLimit = process.LimitMemory(a, log)
-		process.CollectLessOften(a, ballastBytes, config.MemoryLimit)
-		defer runtime.KeepAlive(process.Ballast(a, ballastBytes, config.MemoryLimit))
+		config.MemoryLimit = settings.LimitMemory(a, log)
+		settings.CollectLessOften(a, ballastBytes, config.MemoryLimit)
+		defer runtime.KeepAlive(settings.Ballast(a, ballastBytes, config.MemoryLimit))
 		return run(c.Context(), a, config, s.ReadyFile, log)
 	}
 	return c
 }
 
 // checkFounding is node.Parts.CheckFounding. A new registry may start before its operator has made the directory for backups.
-func checkFounding(ctx context.Context, a *program.Session, settings process.BackupSettings) error {
-	err := backups.CheckNoRegistry(ctx, backupflags.Env(a, settings), settings.Dir)
+func checkFounding(ctx context.Context, a *program.Session, where settings.BackupSettings) error {
+	err := backups.CheckNoRegistry(ctx, backupflags.Env(a, where), where.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -117,10 +117,10 @@ func readCheckpointKey(a *program.Session, c *node.Config) (err error) {
 // run runs a node until ctx is done. When the node can answer, run writes the ready file and tells the
 // service manager.
 func run(ctx context.Context, a *program.Session, config node.Config, readyFile string, log *slog.Logger) (err error) {
-	if err := process.ClearReadyFile(readyFile); err != nil {
+	if err := settings.ClearReadyFile(readyFile); err != nil {
 		return err
 	}
-	manager, err := process.NewNotifier(a)
+	manager, err := settings.NewNotifier(a)
 	if err != nil {
 		return program.Usage(err)
 	}
@@ -163,8 +163,8 @@ func run(ctx context.Context, a *program.Session, config node.Config, readyFile 
 	work.Go(func() {
 		select {
 		case <-n.Ready():
-			process.OverlapDiskWaits(a) // not earlier: more threads slow down the loading of the state
-			if err := process.Announce(program.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
+			settings.OverlapDiskWaits(a) // not earlier: more threads slow down the loading of the state
+			if err := settings.Announce(program.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
 				announced = fmt.Errorf("--ready-file: %w", err)
 				stop() // nobody would learn that the node is ready
 				break
@@ -181,7 +181,7 @@ func run(ctx context.Context, a *program.Session, config node.Config, readyFile 
 	err = n.Run(ctx)
 	stop()
 	work.Wait()
-	return errors.Join(program.ConfigError(err), program.ConfigError(announced), process.Unannounce(readyFile))
+	return errors.Join(program.ConfigError(err), program.ConfigError(announced), settings.Unannounce(readyFile))
 }
 
 // reloadOn makes n look for new certificates at every signal, until ctx is done.

@@ -10,22 +10,22 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/nodeconfig"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 )
 
 // NewUnitCommand returns dcann systemd-unit.
 func NewUnitCommand(a *program.Session) *cobra.Command {
-	return serving.NewUnitCommand(a, "node", "serve", func(file string) (process.Unit, error) {
-		var settings *pflag.FlagSet
+	return serving.NewUnitCommand(a, "node", "serve", func(file string) (settings.Unit, error) {
+		var values *pflag.FlagSet
 		s, err := nodeconfig.SettingsFrom(func(flags *pflag.FlagSet) error {
-			settings = flags
-			return process.SetFromFile(flags, file)
+			values = flags
+			return settings.SetFromFile(flags, file)
 		})
 		c := s.Config
-		return process.Unit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Watchdog: 30 * time.Second,
+		return settings.Unit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Watchdog: 30 * time.Second,
 			Grace: c.ShutdownDelay + c.ShutdownGrace,
-			Needs: process.Needs{Data: c.Data, Writes: writes(s), Reads: process.Reads(settings),
+			Needs: settings.Needs{Data: c.Data, Writes: writes(s), Reads: settings.Reads(values),
 				Addresses: []string{c.HTTP, c.NodeListen}}}, err
 	})
 }

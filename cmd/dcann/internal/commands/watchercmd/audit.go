@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation/auditor"
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -27,8 +27,8 @@ import (
 )
 
 // Auditor is the server of dcann audit.
-var Auditor = server.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420", Quiet: true, Needs: []string{"key", "url"},
-	Short: server.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() server.Role { return new(auditorRole) }}
+var Auditor = settings.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420", Quiet: true, Needs: []string{"key", "url"},
+	Short: settings.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() settings.Role { return new(auditorRole) }}
 
 // NewAuditCommand returns dcann audit.
 func NewAuditCommand(s *program.Session) *cobra.Command {
@@ -67,7 +67,7 @@ type auditorRole struct {
 	once bool
 }
 
-func (r *auditorRole) Add(s *server.Settings) {
+func (r *auditorRole) Add(s *settings.Settings) {
 	r.cosigning.Add(s)
 	s.Flags.StringVar(&r.urls, "url", "", "the `URL` argument, for use in the --config file")
 	s.Flags.BoolVar(&r.once, "once", false, "exit after auditing the published log, or on the first error")
@@ -75,7 +75,7 @@ func (r *auditorRole) Add(s *server.Settings) {
 
 var errWhatToAudit = program.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
 
-func (r *auditorRole) Check(s *server.Settings) error {
+func (r *auditorRole) Check(s *settings.Settings) error {
 	if len(s.Args) == 1 {
 		r.urls = s.Args[0]
 	}
@@ -97,7 +97,7 @@ func (r *auditorRole) Check(s *server.Settings) error {
 	return nil
 }
 
-func (r *auditorRole) Load(s *server.Settings) (err error) {
+func (r *auditorRole) Load(s *settings.Settings) (err error) {
 	if r.urls != "" {
 		err = r.loadTrust(s.Session, proof.ParseTrust)
 	} else if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
@@ -109,7 +109,7 @@ func (r *auditorRole) Load(s *server.Settings) (err error) {
 	return r.loadOwnKey(s)
 }
 
-func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
 	r.Env = env
 	r.watched.isAuditor = true
 	if r.urls == "" {
@@ -128,7 +128,7 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	a.auditor = r.newAuditor(r.trust, nodes)
 	r.watched.watch("", a.auditor.Progress)
 
-	parts := new(server.Parts)
+	parts := new(settings.Parts)
 	var w *witness.Witness
 	if r.cosigner != nil {
 		if w, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/auditor"
 	"github.com/dcann/dcann/internal/service"
@@ -30,7 +30,7 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		{os.ErrPermission, false, "cannot use its files"},
 	} {
 		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
-		p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
+		p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
 		p.watched.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
 		warnings, err := ready(p)
 		if got := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(got, c.wantText) {
@@ -66,7 +66,7 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 
 // The loop in docs/upgrading.md waits until no warning has the word "replaying", or names the operator's country.
 func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
-	p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
+	p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
 	p.watched.isAuditor = true
 	p.watched.logs = []proof.Log{{Country: "xa"}, {Country: "xb"}}
 	p.watched.probed = time.Now().Add(time.Hour) // these logs have no directories to probe
@@ -91,7 +91,7 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 
 // A rebuild can take hours, and no audit ends meanwhile. So /readyz and the metrics follow the auditor's activity.
 func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
-	p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
+	p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
 	p.watched.isAuditor = true
 	activity := auditor.Confirming
 	p.watched.watch("xa", func() auditor.Progress { return auditor.Progress{Activity: activity} })

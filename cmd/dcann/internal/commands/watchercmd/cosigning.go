@@ -8,8 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/auditor/auditstore"
 	"github.com/dcann/dcann/federation/witness"
@@ -30,21 +29,21 @@ type cosigning struct {
 	file    *pemfile.Watched[*proof.Trust] // nil under a root zone
 	refused atomic.Pointer[error]          // why the file's new content is not in use
 
-	*server.Env              // set by Open
-	following   *zoneWitness // nil with a trust file
-	watched     watchedLogs
-	budget      auditstore.Budget // of an auditor's states
+	*settings.Env              // set by Open
+	following     *zoneWitness // nil with a trust file
+	watched       watchedLogs
+	budget        auditstore.Budget // of an auditor's states
 }
 
-func (p *cosigning) Add(s *server.Settings) {
+func (p *cosigning) Add(s *settings.Settings) {
 	f := s.Flags
 	s.AddNetwork()
-	process.AddPassphrase(f)
+	settings.AddPassphrase(f)
 	p.zoneFlags.Add(f)
 	f.StringVar(&p.key, "key", "", "Ed25519 cosigning key; use it for nothing else (dcann key new)")
 	f.StringVar(&p.name, "name", "", "key name: your host name and an optional path, such as example.org/witness")
 	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: the wallet's trust.txt)")
-	process.Annotate(f, process.IsPath, "key", "trust", "zone-root")
+	settings.Annotate(f, settings.IsPath, "key", "trust", "zone-root")
 }
 
 func (p *cosigning) loadKey(a *program.Session) error {
@@ -56,7 +55,7 @@ func (p *cosigning) loadKey(a *program.Session) error {
 }
 
 // loadOwnKey is loadKey for the server.
-func (p *cosigning) loadOwnKey(s *server.Settings) error {
+func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err
 	}
@@ -76,13 +75,13 @@ func (p *cosigning) tookUp(trust *proof.Trust) {
 }
 
 // loadZone returns program.ErrNoZone if the settings name no root zone.
-func (p *cosigning) loadZone(s *server.Settings) (err error) {
-	p.zone, err = server.LoadZone(s.Session, &p.zoneFlags)
+func (p *cosigning) loadZone(s *settings.Settings) (err error) {
+	p.zone, err = settings.LoadZone(s.Session, &p.zoneFlags)
 	return err
 }
 
 // open opens the witness. c needs only Trust, Approve and Untrusted.
-func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
+func (p *cosigning) open(c witness.Config) (*witness.Witness, *settings.Parts, error) {
 	c.Data = p.Service.Data
 	c.Now = p.Session.Now
 	c.Log = p.Log
@@ -93,6 +92,6 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 	}
 	p.tookUp(c.Trust)
 	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.watched.collect))
-	return w, &server.Parts{Public: w.Handler(), Checks: p.checks,
-		Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
+	return w, &settings.Parts{Public: w.Handler(), Checks: p.checks,
+		Describe: func(r *settings.Readiness) { r.Key = w.Key() }}, nil
 }

@@ -13,20 +13,20 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
 
 // Witness is the server of dcann witness.
-var Witness = server.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
-	Short: server.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() server.Role { return new(witnessRole) }}
+var Witness = settings.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
+	Short: settings.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() settings.Role { return new(witnessRole) }}
 
 type witnessRole struct{ cosigning }
 
-func (r *witnessRole) Check(s *server.Settings) error { return s.Require("key", "name") }
+func (r *witnessRole) Check(s *settings.Settings) error { return s.Require("key", "name") }
 
-func (r *witnessRole) Load(s *server.Settings) (err error) {
+func (r *witnessRole) Load(s *settings.Settings) (err error) {
 	if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
 		err = r.loadTrust(s.Session, proof.ParseLogs)
 	}
@@ -36,7 +36,7 @@ func (r *witnessRole) Load(s *server.Settings) (err error) {
 	return r.loadOwnKey(s)
 }
 
-func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
 	r.Env = env
 	if r.trust == nil {
 		return r.underZone(ctx, witness.Config{}, witnessed)
@@ -46,7 +46,7 @@ func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	if err != nil {
 		return nil, err
 	}
-	parts.Run = server.Runs(func(ctx context.Context) { r.followTrust(ctx, w.SetTrust) })
+	parts.Run = settings.Runs(func(ctx context.Context) { r.followTrust(ctx, w.SetTrust) })
 	return parts, nil
 }
 

@@ -59,7 +59,7 @@ func proposalHeader(p *board.Proposal, base *federation.Zone) []string {
 
 // diff returns a line with "-" for each setting that p removes, and one with "+" for each that it adds.
 func diff(p *board.Proposal, base *federation.Zone) (lines []string) {
-	var before, after settings
+	var before, after signedLines
 	if p.Board != nil {
 		after.addBoard(p.Board)
 		if base != nil {
@@ -84,12 +84,12 @@ func diff(p *board.Proposal, base *federation.Zone) (lines []string) {
 	return lines
 }
 
-// settings lists everything that a member signs, as lines "name: value". TestDiffShowsEveryField checks that no field is missing.
-type settings []string
+// signedLines lists everything that a member signs, as lines "name: value". TestDiffShowsEveryField checks that no field is missing.
+type signedLines []string
 
-func (s *settings) add(format string, args ...any) { *s = append(*s, fmt.Sprintf(format, args...)) }
+func (s *signedLines) add(format string, args ...any) { *s = append(*s, fmt.Sprintf(format, args...)) }
 
-func (s *settings) addBoard(b *board.Board) {
+func (s *signedLines) addBoard(b *board.Board) {
 	s.add("board threshold: %d of %d", b.Threshold, len(b.Members))
 	for _, name := range slices.Sorted(maps.Keys(b.Members)) {
 		s.add("board member %s: %s", name, b.Members[name])
@@ -97,7 +97,7 @@ func (s *settings) addBoard(b *board.Board) {
 	s.add("online key: %s", b.Online)
 }
 
-func (s *settings) addCountries(cs federation.Countries) {
+func (s *signedLines) addCountries(cs federation.Countries) {
 	if cs.Test {
 		s.add("test network: yes")
 	}
@@ -114,7 +114,7 @@ func (s *settings) addCountries(cs federation.Countries) {
 	}
 }
 
-func (s *settings) addCountry(c federation.Country) {
+func (s *signedLines) addCountry(c federation.Country) {
 	for i, period := range append(slices.Clip(c.History), c.Status) {
 		s.add("%s status %d: %s", c.Code, i+1, period)
 	}

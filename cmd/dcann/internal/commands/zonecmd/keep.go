@@ -17,8 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/federation/zonewatch"
@@ -30,8 +29,8 @@ import (
 )
 
 // Keeper is the server of dcann zone keep.
-var Keeper = server.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", Words: "zone keep", Quiet: true,
-	Needs: []string{"dir"}, Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(keeper) }}
+var Keeper = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", Words: "zone keep", Quiet: true,
+	Needs: []string{"dir"}, Short: settings.OnlyShared, LogAsOutput: true, New: func() settings.Role { return new(keeper) }}
 
 // keeper is the role of dcann zone keep.
 type keeper struct {
@@ -120,25 +119,25 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 		return err
 	}
 
-	return serving.PrintUnit(s, process.Unit{Name: "dcann-zone", Description: Keeper.Title,
-		Arguments: process.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
-		Needs: process.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
+	return serving.PrintUnit(s, settings.Unit{Name: "dcann-zone", Description: Keeper.Title,
+		Arguments: settings.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
+		Needs: settings.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
 	})
 }
 
-func (k *keeper) Add(s *server.Settings) {
+func (k *keeper) Add(s *settings.Settings) {
 	f := s.Flags
-	process.AddPassphrase(f)
+	settings.AddPassphrase(f)
 	s.AddNetwork()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
 	program.Edited.Declare(f, "dir")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
-	process.Annotate(f, process.IsPath, "dir", "key")
+	settings.Annotate(f, settings.IsPath, "dir", "key")
 }
 
-func (k *keeper) Check(s *server.Settings) (err error) {
+func (k *keeper) Check(s *settings.Settings) (err error) {
 	if err := s.Require("dir", "key"); err != nil {
 		return err
 	}
@@ -159,9 +158,9 @@ func (k *keeper) Check(s *server.Settings) (err error) {
 	return nil
 }
 
-func (k *keeper) Writes(*server.Settings) []string { return []string{k.dir} }
+func (k *keeper) Writes(*settings.Settings) []string { return []string{k.dir} }
 
-func (k *keeper) Load(s *server.Settings) (err error) {
+func (k *keeper) Load(s *settings.Settings) (err error) {
 	if k.key, err = s.Session.Keyring().Key(k.keyName); err != nil {
 		return err
 	}
@@ -181,7 +180,7 @@ func (k *keeper) Load(s *server.Settings) (err error) {
 
 // Open signs for the first time. A key that is not the online key ends the keeper, and so does a directory that it
 // may not write to. Other failures are tried again.
-func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
+func (k *keeper) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, err error) {
 	k.now = env.Session.Now
 	copied := federation.Dir(filepath.Join(env.Service.Data, followedDir))
 	if k.memory, err = federation.NewFollower(federation.Config{Root: k.root, Dir: copied, Now: k.now}); err != nil {
@@ -193,7 +192,7 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 	}
 	switch err := k.sign(ctx, env.Log); {
 	case k.once:
-		return &server.Parts{Run: func(context.Context) error { return err }}, nil
+		return &settings.Parts{Run: func(context.Context) error { return err }}, nil
 	case errors.Is(err, registry.Forbidden), errors.Is(err, fs.ErrPermission):
 		return nil, err
 	}
@@ -207,9 +206,9 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 			_ = k.sign(ctx, env.Log) // it is logged, and tried again
 		}
 	}
-	return &server.Parts{Public: k.handler(), Checks: k.checks,
-		Run: server.Runs(func(ctx context.Context) { process.Every(ctx, lookEvery, look) }),
-		Describe: func(ready *server.Readiness) {
+	return &settings.Parts{Public: k.handler(), Checks: k.checks,
+		Run: settings.Runs(func(ctx context.Context) { settings.Every(ctx, lookEvery, look) }),
+		Describe: func(ready *settings.Readiness) {
 			if ready.HTTP != "" {
 				ready.Zone = ready.HTTP + wire.PathZone
 			}

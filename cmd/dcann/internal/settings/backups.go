@@ -1,0 +1,176 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/s3"
+	"github.com/dcann/dcann/registry"
+)
+
+// BackupSettings say where the backups of a server go. Its backup commands write there, and the server does not.
+type BackupSettings struct {
+	Dir        string // a directory, or s3://BUCKET/PREFIX
+	Recipients []string
+	server     s3.Options
+}
+
+// Add adds the settings to a server's flags.
+func (b *BackupSettings) Add(f *pflag.FlagSet) {
+	f.StringVar(&b.Dir, "backup-dir", "", "location for the backup and restore commands: a directory, or s3://BUCKET/PREFIX")
+	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to, or none; required outside test countries")
+	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backup S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&b.server.Region, "backup-region", "", "region of the backup bucket (default AWS_REGION, or as reported by the server)")
+	f.StringVar(&b.server.CredentialsFile, "backup-credentials", "",
+		"credentials `file` for the backup bucket, like ~/.aws/credentials (default: the AWS_ variables)")
+	f.BoolVar(&b.server.InstanceCredentials, "backup-instance-role", false,
+		"use this machine's or pod's cloud role if the backup bucket has no other credentials")
+	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of CA certificates for the backup S3 server, instead of the system CAs")
+	f.StringVar(&b.server.Proxy, "backup-proxy", "", "proxy `URL` for the backup S3 server (default HTTPS_PROXY)")
+
+	Annotate(f, IsPath, "backup-credentials", "backup-ca")
+	Annotate(f, isPathOrURL, "backup-dir")
+}
+
+// ReadBackupSettings reads these settings alone, from the environment and the file of any server. path may be empty.
+func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	b.Add(flags)
+	if err := setFromEnv(a, flags); err != nil || path == "" {
+		return b, err
+	}
+
+	values, err := readBackupValues(path)
+	if err != nil {
+		return b, err
+	}
+	err = setAll(flags, values, path)
+	return b, err
+}
+
+// HasOnlyBackupSettings tells the file of a machine that only rehearses from that of a server.
+func HasOnlyBackupSettings(path string) bool {
+	values, err := readFile(path)
+	for name := range values {
+		if !strings.HasPrefix(name, "backup") {
+			return false
+		}
+	}
+	return err == nil
+}
+
+func readBackupValues(path string) (map[string]fileValue, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, program.Usagef("--config: %w", err)
+	}
+	defer file.Close()
+
+	values, err := readConfig(file, path)
+	maps.DeleteFunc(values, func(name string, _ fileValue) bool { return !strings.HasPrefix(name, "backup") })
+	return values, err
+}
+
+// ServerOptions says how to connect to the bucket's server.
+func (b BackupSettings) ServerOptions() s3.Options {
+	o := b.server
+	o.Setting = "backup"
+	o.Owner = "the bucket"
+	o.SingleTry = true
+	return o
+}
+
+// WillHold begins the warning for a server that is behind its backups.
+const WillHold = "the server will be held at its next start: "
+
+// Forecast returns a Warning if the backups of a server in this country will fail, or nil. That is no error, because the timers
+// may have further flags.
+func (b BackupSettings) Forecast(country registry.Country) error {
+	switch {
+	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):
+		return nil
+	case s3.IsURL(b.Dir):
+		return Warning("backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
+			"Each backup without --recipient fails: add an age public key to backup-recipients")
+	case len(b.Recipients) == 0 && backups.NeedsEncryption(country):
+		return Warning("backup-recipients is not set, so each backup without --recipient fails: " + backups.EncryptionAdvice)
+	}
+	return nil
+}
+
+// Check returns what is wrong with the settings and the files that they name. It asks nobody.
+func (b BackupSettings) Check() error {
+	if _, err := b.ParseRecipients(); err != nil || !s3.IsURL(b.Dir) {
+		return err
+	}
+
+	if _, _, err := s3.ParseLocation(b.Dir); err != nil {
+		return fmt.Errorf("backup-dir: %w", err)
+	}
+	if _, err := s3.ParseEndpoint(b.server.Endpoint); err != nil && b.server.Endpoint != "" {
+		return fmt.Errorf("backup-endpoint: %w", err)
+	}
+	if _, err := s3.NewTransport(b.ServerOptions()); err != nil {
+		return err
+	}
+	if b.server.CredentialsFile == "" { // the backup job may have variables that this process lacks
+		return nil
+	}
+	_, err := s3.Connect(b.ServerOptions())
+	return err
+}
+
+// ParseRecipients returns the keys of backup-recipients.
+func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
+	for _, value := range b.Recipients {
+		recipients, err := ParseRecipients(value)
+		if err != nil {
+			return nil, fmt.Errorf("backup-recipients: %w", err)
+		}
+		all = append(all, recipients...)
+	}
+	return all, nil
+}
+
+// ParseRecipients reads public keys of age, one in a line. A text without a key is an error, so that a mistake never gives a
+// plain backup. Only backups.NoRecipient gives no key.
+func ParseRecipients(text string) ([]age.Recipient, error) {
+	if IsNoRecipient(text) {
+		return nil, nil
+	}
+	if IsAgeSecret(text) {
+		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
+	}
+
+	//lint:ignore SA1019 X25519 keys are supported
+	recipients, err := age.ParseRecipients(TrimLines(text))
+	if err != nil {
+		return nil, fmt.Errorf("%w: expected a public key of age-keygen, which begins with age1", err)
+	}
+	return recipients, nil
+}
+
+// IsNoRecipient reports whether a recipient is the word that chooses unencrypted backups.
+func IsNoRecipient(text string) bool { return strings.EqualFold(input.Trim(text), backups.NoRecipient) }
+
+// IsAgeSecret reports whether a text has a secret key of age, which no message may repeat.
+func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
+
+// TrimLines removes the blanks that pasting leaves around each line.
+func TrimLines(text string) *strings.Reader {
+	var trimmed strings.Builder
+	for line := range strings.Lines(text) {
+		trimmed.WriteString(input.Trim(line) + "\n")
+	}
+	return strings.NewReader(trimmed.String())
+}

@@ -1,0 +1,76 @@
+package settings
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/setting"
+)
+
+// Bind adds a flag for each setting of the struct that settings points to, or only for the named ones.
+func Bind(flags *pflag.FlagSet, settings any, only ...string) {
+	for _, field := range setting.Fields(settings) {
+		if only == nil || slices.Contains(only, field.Name) {
+			BindField(flags, field)
+		}
+	}
+}
+
+// BindField sets a field to its default, and adds its flag.
+func BindField(flags *pflag.FlagSet, field setting.Field) {
+	field.ApplyDefault()
+	name, help := field.Name, field.Tag.Get("help")
+	if arg := field.Tag.Get("arg"); arg != "" {
+		help = strings.Replace(help, arg, "`"+arg+"`", 1) // for pflag; a tag cannot contain backquotes
+	}
+
+	pointer := field.Value.Addr()
+	if field.Value.Kind() == reflect.String { // it may have a named type
+		pointer = pointer.Convert(reflect.TypeFor[*string]())
+	}
+	switch p := pointer.Interface().(type) {
+	case *string:
+		flags.StringVar(p, name, *p, help)
+	case *bool:
+		flags.BoolVar(p, name, *p, help)
+	case *int:
+		flags.IntVar(p, name, *p, help)
+	case *float64:
+		flags.Float64Var(p, name, *p, help)
+	case *time.Duration:
+		flags.DurationVar(p, name, *p, help)
+	case *int64:
+		if field.Is("size") {
+			flags.Var(Size[int64]{Bytes: p}, name, help)
+		} else {
+			flags.Int64Var(p, name, *p, help)
+		}
+	case *uint64:
+		if field.Is("size") {
+			flags.Var(Size[uint64]{Bytes: p}, name, help)
+		} else {
+			flags.Uint64Var(p, name, *p, help)
+		}
+	case *[]string:
+		if field.Is("commas") {
+			flags.StringArrayVar(p, name, *p, help)
+		} else {
+			flags.StringSliceVar(p, name, *p, help)
+		}
+	default:
+		panic(fmt.Sprintf("the setting %s has the type %s, for which there is no flag", name, field.Value.Type()))
+	}
+
+	if field.Is("path") {
+		Annotate(flags, IsPath, name)
+	}
+	if off := field.Tag.Get("never"); off != "" {
+		program.AllowNever(flags, off, name)
+	}
+}

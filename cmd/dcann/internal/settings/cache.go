@@ -1,0 +1,60 @@
+package settings
+
+import (
+	"bytes"
+
+	"github.com/maypok86/otter/v2"
+
+	"github.com/dcann/dcann/resolver"
+)
+
+// cachedRecords is how many proved records a server keeps, of about 1 KB each.
+const cachedRecords = 20_000
+
+// cache keeps only evidence on disk. Proved records there would list the passports that use the server.
+type cache struct {
+	memory, disk resolver.Cache
+
+	// answers evicts the least used record. A resolver.Memory evicts at random, and so could drop a provider's record during
+	// an outage, which would stop the reads of all its customers.
+	answers *otter.Cache[resolver.Key, []byte]
+}
+
+func newCache(disk resolver.Cache) cache {
+	return cache{
+		memory:  resolver.NewMemory(0),
+		disk:    disk,
+		answers: otter.Must(&otter.Options[resolver.Key, []byte]{MaximumSize: cachedRecords}),
+	}
+}
+
+func (c cache) of(s resolver.Shelf) resolver.Cache {
+	if s == resolver.Evidence {
+		return c.disk
+	}
+	return c.memory
+}
+
+func (c cache) Get(s resolver.Shelf, k resolver.Key) ([]byte, error) {
+	if s != resolver.Answers {
+		return c.of(s).Get(s, k)
+	}
+
+	value, _ := c.answers.GetIfPresent(k)
+	return bytes.Clone(value), nil
+}
+
+func (c cache) Update(s resolver.Shelf, k resolver.Key, change func([]byte) []byte) error {
+	if s != resolver.Answers {
+		return c.of(s).Update(s, k, change)
+	}
+
+	c.answers.Compute(k, func(old []byte, _ bool) ([]byte, otter.ComputeOp) {
+		value := change(bytes.Clone(old))
+		if value == nil {
+			return nil, otter.InvalidateOp
+		}
+		return bytes.Clone(value), otter.WriteOp
+	})
+	return nil
+}

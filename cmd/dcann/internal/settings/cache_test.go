@@ -1,0 +1,53 @@
+package settings
+
+import (
+	"encoding/binary"
+	"testing"
+
+	"github.com/dcann/dcann/resolver"
+)
+
+// A server keeps only evidence of misbehaviour on disk. The other shelves (kinds of entries) stay in memory, because they
+// would list the passports that use the server.
+func TestCachePersistsOnlyEvidence(t *testing.T) {
+	disk := resolver.Dir(t.TempDir())
+	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {
+		c := newCache(disk)
+		if err := c.Update(shelf, resolver.Key{}, func([]byte) []byte { return []byte("x") }); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := c.Get(shelf, resolver.Key{}); string(got) != "x" {
+			t.Errorf("%s has %q, %v: expected what was stored", shelf, got, err)
+		}
+
+		persists := shelf == resolver.Evidence
+		if got, err := newCache(disk).Get(shelf, resolver.Key{}); err != nil || (got != nil) != persists {
+			t.Errorf("after a restart, %s has %q, %v: expected an entry: %t", shelf, got, err, persists)
+		}
+	}
+}
+
+// A provider's record is used for each read. It stays while three times as many passports as fit pass through the cache.
+func TestCacheKeepsTheRecordInUse(t *testing.T) {
+	c := newCache(nil)
+	put := func(i int) (k resolver.Key) {
+		binary.BigEndian.PutUint32(k[:], uint32(i))
+		if err := c.Update(resolver.Answers, k, func([]byte) []byte { return []byte("x") }); err != nil {
+			t.Fatal(err)
+		}
+		return k
+	}
+
+	provider := put(0)
+	for i := range 3 * cachedRecords {
+		put(i + 1)
+		if got, _ := c.Get(resolver.Answers, provider); got == nil {
+			t.Fatalf("the provider's record is gone after %d passports", i+1)
+		}
+	}
+
+	c.answers.CleanUp()
+	if got := c.answers.EstimatedSize(); got > cachedRecords {
+		t.Errorf("the cache has %d records, want at most %d", got, cachedRecords)
+	}
+}

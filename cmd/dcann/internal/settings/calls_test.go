@@ -1,0 +1,43 @@
+package settings
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+)
+
+// Each call to the operator's socket is logged with its outcome, but without its query, which may name a person.
+func TestOperatorsCallsAreLogged(t *testing.T) {
+	dir := testkit.SocketDir(t)
+	operator := adminrpc.Client{Server: "attestor", Address: "unix:" + filepath.Join(dir, "s")}
+	l, err := service.ListenAdmin(operator.Address)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var lines strings.Builder
+	ctx, stop := context.WithCancel(t.Context())
+	served := make(chan error)
+	handler := adminrpc.Handle(func(*http.Request) (int, error) { return 0, registry.Errorf(registry.NotFound, "no such account") })
+	go func() { served <- servePrivate(ctx, l, handler, slog.New(slog.NewTextHandler(&lines, nil))) }()
+
+	refusal := operator.Call(ctx, http.MethodPost, "/release?who=alice", nil, nil)
+	stop()
+	if err := <-served; err != nil || refusal == nil {
+		t.Fatalf("the server ended with %v, and the call with %v: expected only the call to fail", err, refusal)
+	}
+
+	want := regexp.MustCompile(`call="POST /release" outcome=refused status=404 .* error="no such account"`)
+	if log := lines.String(); !want.MatchString(log) || strings.Contains(log, "alice") {
+		t.Errorf("the log is %q: expected %s, without the query", log, want)
+	}
+}

@@ -1,0 +1,157 @@
+package settings
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
+)
+
+// Configure sets the flags that the command line did not set: first from the environment, then from the YAML
+// file of --config. An unknown name in the file is an error. An unknown DCANN_ variable is
+// only a warning, because other programs may use that prefix.
+func Configure(a *program.Session, flags *pflag.FlagSet) error {
+	err := setFromEnv(a, flags)
+	if err != nil {
+		return err
+	}
+	path := flags.Lookup("config").Value.String()
+	var saved *input.Reader
+	if path != "" {
+		saved, err = setFromFile(flags, path)
+	}
+
+	// The warnings below are the first lines of a server's log. Other commands read the same settings, and have no log.
+	if _, isServer := a.Stderr.(*LogQueue); isServer && err == nil {
+		a.LogsJSON = flags.Lookup("log-format").Value.String() == "json"
+	}
+	if saved != nil {
+		a.WarnOfGuess(saved, path)
+	}
+	warnOfUnknown(a, flags)
+	a.WarnOfValues(flags)
+
+	if f := flags.Lookup("passphrase-file"); f != nil && f.Value.String() != "" { // see AddPassphrase
+		a.PassphraseFile = f.Value.String()
+	}
+	return err
+}
+
+func setFromEnv(a *program.Session, flags *pflag.FlagSet) error {
+	var err error
+	flags.VisitAll(func(f *pflag.Flag) {
+		if err == nil && f.Name != "help" {
+			err = a.FromEnv(f)
+		}
+		if err == nil {
+			err = checkGiven(f)
+		}
+	})
+	return err
+}
+
+// SetFromFile sets the flags that have no value yet from a YAML file.
+func SetFromFile(flags *pflag.FlagSet, path string) error {
+	_, err := setFromFile(flags, path)
+	return err
+}
+
+// setFromFile also returns the reader that has read the file, if the file could be opened.
+func setFromFile(flags *pflag.FlagSet, path string) (*input.Reader, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, program.Usage(fmt.Errorf("--config: %w", err))
+	}
+	defer f.Close()
+
+	saved := input.NewReader(f)
+	return saved, SetFromYAML(flags, saved, path)
+}
+
+// SettingsIn returns the settings as a file has them, by name. A list has commas between its values.
+func SettingsIn(path string) (map[string]string, error) {
+	values, err := readFile(path)
+	texts := map[string]string{}
+	for name, value := range values {
+		texts[name] = value.text
+	}
+	return texts, err
+}
+
+// SetFromYAML does the work of SetFromFile with the text of the file. Relative paths in it start at the
+// file's directory. So the node can be started from anywhere, and its directory can be moved.
+func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
+	values, err := readConfig(text, path)
+	if err != nil {
+		return err
+	}
+	return setAll(flags, values, path)
+}
+
+func setAll(flags *pflag.FlagSet, values map[string]fileValue, path string) error {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		f := lookUp(flags, name)
+		value := values[name].text
+		line := values[name].line
+		if f == nil || isNoSetting(name) {
+			return program.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
+				path, name, line, input.DidYouMean(name, slices.DeleteFunc(program.FlagNames(flags), isNoSetting)))
+		}
+		if other, both := values[f.Name]; both && f.Name != name {
+			return program.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
+		}
+
+		tree, nests := f.Value.(*Tree)
+		switch node := values[name].tree; {
+		case node != nil && !nests:
+			return program.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, line)
+		case f.Changed:
+			continue
+		case node != nil:
+			*tree = Tree{node: node, dir: filepath.Dir(path)}
+			f.Changed = true
+			continue
+		}
+		if err := setFrom(f, filepath.Dir(path), value); err != nil {
+			return program.Usagef("%s: the setting '%s' has the invalid value %q: %v (line %d)", path, name, value, err, line)
+		}
+	}
+	return nil
+}
+
+func isNoSetting(flag string) bool { return flag == "config" || flag == "help" }
+
+// warnOfUnknown warns of DCANN_ variables that no command reads, and suggests a similar name. A server that does not
+// read DCANN_CONFIG looks only at the variables with its own prefix.
+func warnOfUnknown(a *program.Session, flags *pflag.FlagSet) {
+	known := []string{program.PassphraseVariable}
+	flags.VisitAll(func(f *pflag.Flag) { known = append(known, program.VariablesOf(f)...) })
+	ofConfig := program.VariablesOf(flags.Lookup("config"))
+	prefix := strings.TrimSuffix(ofConfig[len(ofConfig)-1], "CONFIG")
+	for _, name := range program.SharedFlags() {
+		known = append(known, program.Variable(name))
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
+		if !strings.HasPrefix(name, prefix) || slices.Contains(known, name) || slices.Contains(a.Variables, name) {
+			continue
+		}
+		var short []string // the prefix would make all names look alike
+		for _, variable := range known {
+			short = append(short, strings.TrimPrefix(variable, program.VariablePrefix))
+		}
+		near := input.Nearest(strings.TrimPrefix(name, program.VariablePrefix), short)
+		for i := range near {
+			near[i] = program.VariablePrefix + near[i]
+		}
+		a.Say("dcann: %s in the environment matches no setting%s", name, input.Suggest(near))
+	}
+}

@@ -1,0 +1,82 @@
+package settings
+
+import (
+	"net/netip"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// Flags are the flags that every server has.
+type Flags struct {
+	file                string // --config
+	proxies             []string
+	logFormat, logLevel string
+}
+
+// Add adds the flags to f.
+func (s *Flags) Add(f *pflag.FlagSet) {
+	f.StringVar(&s.file, "config", "", "YAML file keyed by flag name; paths are relative to it; flags and environment override it")
+	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks of proxies trusted to set X-Forwarded-For, such as 10.0.0.0/8")
+	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
+	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
+}
+
+// TrustedProxies returns the networks of --trusted-proxies. The error is a usage error.
+func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
+	for _, text := range s.proxies {
+		text = strings.TrimSpace(text)
+		network, err := ParseNetwork(text)
+		if err != nil {
+			return nil, program.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
+		}
+		networks = append(networks, network)
+	}
+	return networks, nil
+}
+
+// ParseNetwork reads a network in CIDR notation, or a single IP address.
+func ParseNetwork(text string) (netip.Prefix, error) {
+	text = strings.TrimSpace(text)
+	if address, err := netip.ParseAddr(text); err == nil {
+		address = address.Unmap()
+		return address.Prefix(address.BitLen())
+	}
+	return netip.ParsePrefix(text)
+}
+
+// AddPassphrase adds --passphrase-file as a setting of a server that has a key. It takes the place of the shared flag.
+func AddPassphrase(f *pflag.FlagSet) {
+	f.String("passphrase-file", "", program.PassphraseUsage)
+	Annotate(f, IsPath, "passphrase-file")
+}
+
+const aliasAnnotation = "dcann_alias_of"
+
+// Alias gives a setting a second name, for the command line and for files. The second name has no variable.
+func Alias(flags *pflag.FlagSet, alias, name string) {
+	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "alias of --"+name)
+	program.SetVariables(f)
+	f.Annotations[aliasAnnotation] = []string{name}
+}
+
+// lookUp returns the flag that a name or an alias stands for, or nil.
+func lookUp(flags *pflag.FlagSet, name string) *pflag.Flag {
+	f := flags.Lookup(name)
+	if f != nil && f.Annotations[aliasAnnotation] != nil {
+		return flags.Lookup(f.Annotations[aliasAnnotation][0])
+	}
+	return f
+}
+
+type aliasValue struct{ of *pflag.Flag }
+
+func (v aliasValue) Set(text string) error {
+	v.of.Changed = true
+	return program.Set(v.of, text)
+}
+
+func (aliasValue) String() string { return "" }
+func (aliasValue) Type() string   { return "string" }

@@ -1,0 +1,173 @@
+package settings
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"log/slog"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// maxQueuedLog is how many bytes of log lines may wait in the queue.
+const maxQueuedLog = 1 << 20
+
+// lastWords is how long the process may wait at its end until the last lines are written.
+const lastWords = time.Second
+
+// LogQueue keeps a slow reader of a node's log from blocking the node. Write puts a line into the queue and
+// never waits. One goroutine writes the queue to the reader. A full queue drops its oldest lines, and a line
+// is dropped if the reader is gone. The log then says how many lines are missing, before the next line.
+type LogQueue struct {
+	out  io.Writer
+	done chan struct{} // closed when the goroutine has ended
+
+	mu      sync.Mutex
+	changed *sync.Cond   // signals new lines, or the end
+	direct  slog.Handler // writes to out, past the queue
+	lines   [][]byte
+	size    int    // size of all lines in bytes
+	dropped uint64 // lines lost since the start
+	ended   bool
+}
+
+func newLogQueue(out io.Writer) *LogQueue {
+	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
+	q.changed = sync.NewCond(&q.mu)
+	go q.run()
+	return q
+}
+
+// queuedHandler is the handler of a node's logger. The node's metrics read Dropped from it.
+type queuedHandler struct {
+	slog.Handler
+	*LogQueue
+}
+
+// logger makes a logger that writes to the queue. format makes the handler that formats the lines for a
+// writer.
+func (q *LogQueue) logger(format func(io.Writer) slog.Handler) *slog.Logger {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.direct = format(q.out)
+	return slog.New(queuedHandler{format(q), q})
+}
+
+// Write queues one line, or several that belong together. It never blocks and never returns an error.
+func (q *LogQueue) Write(line []byte) (int, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.lines = append(q.lines, bytes.Clone(line))
+	q.size += len(line)
+	for q.size > maxQueuedLog {
+		q.take()
+		q.dropped++
+	}
+	q.changed.Signal()
+	return len(line), nil
+}
+
+// take removes the oldest line. The caller holds mu.
+func (q *LogQueue) take() []byte {
+	line := q.lines[0]
+	q.lines[0] = nil // frees its memory
+	q.lines = q.lines[1:]
+	q.size -= len(line)
+	return line
+}
+
+// next waits for a line and returns it, with the number of lines dropped so far. It returns nil when the
+// queue has ended and is empty.
+func (q *LogQueue) next() (line []byte, dropped uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.lines) == 0 {
+		if q.ended {
+			return nil, 0
+		}
+		q.changed.Wait()
+	}
+	return q.take(), q.dropped
+}
+
+func (q *LogQueue) run() {
+	defer close(q.done)
+	told := uint64(0)
+	for {
+		line, dropped := q.next()
+		if line == nil {
+			return
+		}
+		if dropped > told && q.tell(dropped-told) == nil {
+			told = dropped
+		}
+		if _, err := q.out.Write(line); err != nil {
+			q.mu.Lock()
+			q.dropped++
+			q.mu.Unlock()
+		}
+	}
+}
+
+// tell logs how many lines are missing, in the format of the other lines.
+func (q *LogQueue) tell(lines uint64) error {
+	q.mu.Lock()
+	direct := q.direct
+	q.mu.Unlock()
+	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log lines are missing here: the reader of the log was slow or gone", 0)
+	r.Add("lines", lines)
+	return direct.Handle(context.Background(), r)
+}
+
+// Dropped returns how many lines were lost since the start. It is safe for concurrent use.
+func (q *LogQueue) Dropped() uint64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.dropped
+}
+
+// end waits until all lines are written, but no longer than patience. The process ends after it, so later
+// lines may be lost.
+func (q *LogQueue) end(patience time.Duration) {
+	q.mu.Lock()
+	q.ended = true
+	q.changed.Signal()
+	q.mu.Unlock()
+	select {
+	case <-q.done:
+	case <-time.After(patience):
+	}
+}
+
+// SetDefaultLog gives libraries their logger. Only a TestMain replaces it, so that servers can share a process.
+var SetDefaultLog = slog.SetDefault
+
+// QueueLog sends all later output to stderr through a queue. So a node neither waits for the reader of its
+// stderr, nor ends when that reader is gone.
+func QueueLog(a *program.Session) *LogQueue {
+	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
+	q := newLogQueue(a.Stderr)
+	a.Stderr = q
+	a.AtEnd = func() { q.end(lastWords) }
+	return q
+}
+
+// Logger makes the logger of a server, with the level and format that the flags name. It writes to a queue.
+func (s *Flags) Logger(to *LogQueue) (*slog.Logger, error) {
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
+		return nil, program.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
+	}
+	options := &slog.HandlerOptions{Level: level}
+	switch s.logFormat {
+	case "text":
+		return to.logger(func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, options) }), nil
+	case "json":
+		return to.logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }), nil
+	}
+	return nil, program.Usagef("--log-format %q: expected text or json", s.logFormat)
+}

@@ -1,0 +1,84 @@
+//go:build e2e
+
+package settings
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// A node opens, answers, writes and closes while nobody reads its log. Its metrics count the lost lines.
+func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
+	t.Parallel()
+	r := &logReader{reads: make(chan struct{})}
+	defer close(r.reads)
+	log := newLogQueue(r).logger(textHandler)
+	config := node.Config{
+		Data: filepath.Join(t.TempDir(), "d"), HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20,
+	}
+	n, err := node.Open(t.Context(), config, "test", log)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	ended := make(chan error, 1)
+	go func() { ended <- n.Run(ctx) }()
+	<-n.Ready()
+
+	// Log twice as much as the queue holds.
+	for range 2 * maxQueuedLog >> 10 {
+		log.Info("a line", "filling", strings.Repeat("x", 1<<10))
+	}
+
+	// Writes must still succeed.
+	c, err := client.New(n.URL(), client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	key := testkit.Key()
+	for range 4 {
+		passport := wallet.Create("xz", &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}})
+		if err := passport.Pad(key); err != nil {
+			t.Fatal(err)
+		}
+		op, err := passport.Sign(key, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Submit(ctx, op.Bytes()); err != nil {
+			t.Error(err)
+		}
+	}
+
+	res, err := http.Get(n.URL() + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	metrics, err := io.ReadAll(res.Body)
+	if err != nil || !regexp.MustCompile(`(?m)^dcann_log_lines_dropped_total [1-9]`).Match(metrics) {
+		t.Errorf("the metrics are\n%s\n%v: expected dcann_log_lines_dropped_total above 0", metrics, err)
+	}
+
+	stop()
+	if err := errors.Join(<-ended, n.Close()); err != nil {
+		t.Error(err)
+	}
+}

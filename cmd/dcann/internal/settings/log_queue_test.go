@@ -1,0 +1,122 @@
+package settings
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// logReader is the destination of a log. Writes block until reads is closed, and fail while gone is set.
+type logReader struct {
+	reads chan struct{} // closed once it reads
+	gone  bool
+	text  bytes.Buffer
+}
+
+func (r *logReader) Write(p []byte) (int, error) {
+	<-r.reads
+	if r.gone {
+		return 0, errors.New("broken pipe")
+	}
+	return r.text.Write(p)
+}
+
+func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) }
+
+func TestDesignDocStatesLogQueueSize(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("../../../../node/DESIGN.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	row := fmt.Sprintf("\n| log lines that wait for the reader of the log | %d MiB | – |", maxQueuedLog>>20)
+	if !strings.Contains(string(text), row) {
+		t.Errorf("node/DESIGN.md does not say %q", row)
+	}
+}
+
+// While the reader blocks, the queue takes every line at once and keeps the newest. The log then says how
+// many are missing.
+func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := &logReader{reads: make(chan struct{})}
+		q := newLogQueue(r)
+		log := q.logger(textHandler)
+
+		const lines = 3000
+		for i := range lines {
+			log.Info("line", "number", i, "filling", strings.Repeat("x", 1000))
+			synctest.Wait() // the first line is being written, so it has left the queue
+		}
+
+		dropped := q.Dropped()
+		if dropped == 0 || dropped > lines/2+lines/4 {
+			t.Errorf("%d of %d lines of 1 KB are lost: expected those that do not fit into %d bytes", dropped, lines, maxQueuedLog)
+		}
+
+		// The reader resumes. It gets the first line, a note of the loss, and then the newest lines in order.
+		close(r.reads)
+		q.end(time.Hour)
+		text := strings.Split(strings.TrimSpace(r.text.String()), "\n")
+		if len(text) != lines-int(dropped)+1 {
+			t.Fatalf("%d lines are written, %d of %d were lost: expected all others and one that says so", len(text), dropped, lines)
+		}
+		if !strings.Contains(text[0], "number=0 ") || !strings.Contains(text[1], fmt.Sprintf("lines=%d", dropped)) {
+			t.Errorf("after the first line comes %q: expected that %d are missing", text[1], dropped)
+		}
+
+		for i, line := range text[2:] {
+			if want := fmt.Sprintf("number=%d ", int(dropped)+1+i); !strings.Contains(line, want) {
+				t.Fatalf("line %d is %.100q: expected %s", i, line, want)
+			}
+		}
+	})
+}
+
+// Lines that cannot be written are counted. The log reports them when the reader is back.
+func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := &logReader{reads: make(chan struct{}), gone: true}
+		close(r.reads)
+		q := newLogQueue(r)
+		log := q.logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, nil) })
+
+		for range 3 {
+			log.Info("unread")
+		}
+
+		synctest.Wait()
+		if q.Dropped() != 3 {
+			t.Errorf("%d lines are counted as lost: expected 3", q.Dropped())
+		}
+
+		r.gone = false
+		log.Info("read")
+		q.end(time.Hour)
+		missing, read, _ := strings.Cut(r.text.String(), "\n")
+		if !strings.Contains(missing, `"lines":3}`) || !strings.Contains(read, `"msg":"read"`) || strings.Contains(read, "unread") {
+			t.Errorf("the log says %q: expected a note of 3 lost lines, and then only the new line", r.text.String())
+		}
+	})
+}
+
+// A blocked reader must not keep the process from ending. If end blocked, synctest would report a deadlock.
+func TestLogQueueFlushTimesOut(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := &logReader{reads: make(chan struct{})}
+		q := newLogQueue(r)
+		q.logger(textHandler).Info("last words")
+		q.end(lastWords)
+		close(r.reads) // the process would have ended
+	})
+}

@@ -1,0 +1,32 @@
+package settings
+
+import (
+	"runtime/debug"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+func TestOnlyATightLimitChangesTheCollectorsPace(t *testing.T) {
+	const usual = 100
+	before := debug.SetGCPercent(usual)
+	defer debug.SetGCPercent(before)
+
+	for _, c := range []struct {
+		name, gogc string
+		limit      int64
+		want       int
+	}{
+		{name: "no limit", want: usual},
+		{name: "room for ballast", limit: 1 << 30, want: usual},
+		{name: "a tight limit", limit: 416 << 20, want: tightGCPercent},
+		{name: "the operator's setting", gogc: "100", limit: 416 << 20, want: usual},
+	} {
+		session := new(program.Session)
+		session.Env = map[string]string{"GOGC": c.gogc}
+		CollectLessOften(session, 64<<20, c.limit)
+		if got := debug.SetGCPercent(usual); got != c.want {
+			t.Errorf("%s: GOGC is %d, want %d", c.name, got, c.want)
+		}
+	}
+}

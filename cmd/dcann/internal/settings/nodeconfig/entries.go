@@ -1,0 +1,71 @@
+package nodeconfig
+
+// This file reads the settings of a node that are lists of KEY=VALUE.
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// splitEntries splits values that hold several entries, as an environment variable must. A comma separates entries only if
+// beginsEntry accepts the text after it, since "50,000" and a court's reference have commas too.
+func splitEntries(values []string, beginsEntry func(string) bool) (entries []string) {
+	for _, value := range values {
+		value = strings.Trim(input.Trim(value), ",")
+		if value == "" {
+			continue
+		}
+		for i, piece := range strings.Split(value, ",") {
+			if i == 0 || beginsEntry(piece) {
+				entries = append(entries, piece)
+			} else {
+				entries[len(entries)-1] += "," + piece
+			}
+		}
+	}
+	return entries
+}
+
+func parseNetworkLimits(values []string) (limits []api.NetworkLimit, _ error) {
+	hasNumber := func(piece string) bool { return strings.Contains(piece, "=") }
+	for _, entry := range splitEntries(values, hasNumber) {
+		key, value, _ := strings.Cut(entry, "=")
+		if program.IsNever(value) {
+			value = "-1"
+		}
+
+		network, networkErr := settings.ParseNetwork(key)
+		perHour, numberErr := strconv.Atoi(input.Whole(value))
+		if networkErr != nil || numberErr != nil {
+			return nil, program.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
+				"and its creations per hour, such as 192.0.2.0/24=50000", entry)
+		}
+		limits = append(limits, api.NetworkLimit{Network: network.Masked(), PerHour: perHour})
+	}
+	return limits, nil
+}
+
+func parseWithhold(values []string) (all []wire.Withholding, _ error) {
+	hasID := func(piece string) bool { return strings.Contains(strings.ToLower(piece), "did:") }
+	for _, entry := range splitEntries(values, hasID) {
+		key, value, _ := strings.Cut(entry, "=")
+		id, err := input.ID(key)
+		if err != nil {
+			return nil, program.Usagef("the setting 'withhold' has %q: expected DID=REFERENCE: %v", entry, err)
+		}
+		if hasID(value) {
+			return nil, program.Usagef("the setting 'withhold' has an identifier in the reference for %s: separate entries by commas", id)
+		}
+
+		plain := string(input.PlainSpaces([]byte(value)))
+		reference := strings.Join(strings.Fields(input.Trim(plain)), " ")
+		all = append(all, wire.Withholding{ID: id, Reference: reference})
+	}
+	return all, nil
+}

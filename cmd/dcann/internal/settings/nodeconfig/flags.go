@@ -1,0 +1,86 @@
+// Package nodeconfig reads the settings of a node from flags, the environment and its file.
+package nodeconfig
+
+import (
+	"reflect"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/clock"
+)
+
+// Clock stands in for the machine's clocks if it is not nil. Tests in virtual time set it, since the time since boot is real.
+var Clock clock.Clocks
+
+// Settings are the flags of dcann serve: the settings of node.Config, and how the process logs and reports
+// that it is ready.
+type Settings struct {
+	settings.Flags
+	Config    node.Config
+	nodes     []string
+	networks  []string
+	withhold  []string
+	ReadyFile string
+	Backups   settings.BackupSettings
+}
+
+// Add adds all settings to f.
+func (s *Settings) Add(f *pflag.FlagSet) {
+	s.Flags.Add(f)
+	settings.AddPassphrase(f)
+	s.Backups.Add(f)
+	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
+	program.ReadyFile.Declare(f, "ready-file")
+	settings.Annotate(f, settings.IsPath, "ready-file")
+
+	lists := map[string]*[]string{"node": &s.nodes, "creations-by-network": &s.networks, "withhold": &s.withhold}
+	for _, field := range setting.Fields(&s.Config) {
+		if texts := lists[field.Name]; texts != nil { // NodeConfig parses them
+			field.Value = reflect.ValueOf(texts).Elem()
+		}
+		if field.Name != "trusted-proxies" { // which is in s.Flags
+			settings.BindField(f, field)
+		}
+		if zeroMeansDefault(field) {
+			program.ZeroMeansDefault(f, field.Name)
+		}
+	}
+	settings.Annotate(f, settings.IsSocket, "admin")
+	settings.Alias(f, "listen", "http")
+}
+
+// zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor never.
+func zeroMeansDefault(field setting.Field) bool {
+	isComputed := field.DescribesDefault() && field.Tag.Get("never") == ""
+	return field.IsNumber() && (field.Tag.Get("default") != "" || isComputed)
+}
+
+// NodeConfig returns the validated Config that the flags describe. Its errors are usage errors.
+func (s *Settings) NodeConfig() (node.Config, error) {
+	s.Config.Parts = parts()
+	if Clock != nil {
+		s.Config.Clock = Clock
+	}
+	var err error
+	if s.Config.TrustedProxies, err = s.TrustedProxies(); err != nil {
+		return node.Config{}, err
+	}
+	if s.Config.Nodes, err = ParsePeers(s.nodes); err != nil {
+		return node.Config{}, err
+	}
+	if s.Config.CreationsByNetwork, err = parseNetworkLimits(s.networks); err != nil {
+		return node.Config{}, err
+	}
+	if s.Config.Withhold, err = parseWithhold(s.withhold); err != nil {
+		return node.Config{}, err
+	}
+
+	if err := s.Config.Validate(); err != nil {
+		return node.Config{}, program.Usage(err)
+	}
+	return s.Config, nil
+}

@@ -1,0 +1,97 @@
+package nodeconfig
+
+import (
+	"io"
+	"os"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// ConfigOf returns the configuration that dcann serve --config would use with this file and environment.
+func ConfigOf(a *program.Session, file string) (node.Config, error) {
+	config, _, err := SettingsOf(a, file)
+	return config, err
+}
+
+// SettingsOf is ConfigOf for a command that also needs the node's backups.
+func SettingsOf(a *program.Session, file string) (node.Config, settings.BackupSettings, error) {
+	s, err := SettingsFrom(func(flags *pflag.FlagSet) error {
+		_ = flags.Set("config", file) // any text is valid
+		return settings.Configure(a, flags)
+	})
+	return s.Config, s.Backups, err
+}
+
+// ReadConfig returns the configuration that a file alone describes, without flags or environment.
+func ReadConfig(path string) (node.Config, error) {
+	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return settings.SetFromFile(flags, path) })
+	return s.Config, err
+}
+
+// FilesOf returns the files that the settings in a file name for reading. path must be absolute.
+func FilesOf(path string) ([]string, error) {
+	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+	new(Settings).Add(flags)
+	if err := settings.SetFromFile(flags, path); err != nil {
+		return nil, err
+	}
+
+	files := settings.Reads(flags)
+	for _, name := range []string{"backup-credentials", "backup-ca"} {
+		if file := flags.Lookup(name).Value.String(); file != "" {
+			files = append(files, file)
+		}
+	}
+	return files, nil
+}
+
+// ParseConfig is ReadConfig for the text of a file that may not be at path yet.
+func ParseConfig(text io.Reader, path string) (node.Config, error) {
+	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return settings.SetFromYAML(flags, text, path) })
+	return s.Config, err
+}
+
+// SettingsFrom returns the checked settings, after set has given their flags values.
+func SettingsFrom(set func(*pflag.FlagSet) error) (Settings, error) {
+	var s Settings
+	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+	s.Add(flags)
+	if err := set(flags); err != nil {
+		return s, err
+	}
+	config, err := s.NodeConfig()
+	s.Config = config
+	return s, err
+}
+
+// IsGiven reports whether the command line or the environment sets a flag. Call it before settings.Configure.
+func IsGiven(a *program.Session, f *pflag.Flag) bool {
+	for _, variable := range program.VariablesOf(f) {
+		if _, set := a.Env[variable]; set {
+			return true
+		}
+	}
+	return f.Changed
+}
+
+// NodesReader returns node.Parts.ListedNodes for a settings file, or nil for a pipe, which can be read only once.
+func NodesReader(path string) func() ([]peerrpc.Peer, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+
+	return func() ([]peerrpc.Peer, error) {
+		var s Settings
+		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+		s.Add(flags)
+		if err := settings.SetFromFile(flags, path); err != nil {
+			return nil, err
+		}
+		return ParsePeers(s.nodes)
+	}
+}

@@ -1,0 +1,31 @@
+package settings
+
+import (
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/adminrpc"
+)
+
+// Operator calls a running server at its operator's socket.
+type Operator struct {
+	adminrpc.Client
+	Backups BackupSettings // of the server
+}
+
+// Operator completes the settings, and returns a caller of the running server. The error is a usage error.
+func (s *Settings) Operator() (*Operator, error) {
+	if err := s.Configure(); err != nil {
+		return nil, err
+	}
+	switch err := s.checkSocket(); {
+	case s.org.admin == "" && s.Service.Data == "":
+		return nil, program.Usagef("cannot tell which server to contact: give the --config, "+
+			"--data or --admin that the %s was started with", s.kind.Name)
+	case err != nil:
+		return nil, err
+	case s.socket() == "":
+		return nil, program.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
+	}
+
+	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.socket(), Retry: s.Session.Retry, Silence: s.Session.Timeout}
+	return &Operator{client, s.Backups}, nil
+}

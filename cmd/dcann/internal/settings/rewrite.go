@@ -1,0 +1,70 @@
+package settings
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
+)
+
+// ReplaceSetting returns the text of a settings file with lines in place of the named setting. The other lines stay, and so do
+// comment lines inside the setting. The result is UTF-8, and has the file's line ends. path is for errors.
+func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
+	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
+	if err != nil {
+		return nil, program.Usage(err)
+	}
+	old := strings.Split(string(text), "\n")
+
+	key, end, err := findSetting(text, name)
+	if err != nil {
+		return nil, program.Usagef("%s: %w", path, err)
+	}
+
+	result := slices.Clone(old[:key.Line-1])
+	for _, line := range lines {
+		result = append(result, strings.Repeat(" ", key.Column-1)+line)
+	}
+	for _, line := range old[key.Line:end] {
+		trimmed := strings.TrimSpace(line)
+		if trimmed == "" || strings.HasPrefix(trimmed, "#") {
+			result = append(result, line)
+		}
+	}
+	result = append(result, old[end:]...)
+
+	if bytes.Contains(saved, []byte("\r\n")) {
+		return []byte(strings.Join(result, "\r\n")), nil
+	}
+	return []byte(strings.Join(result, "\n")), nil
+}
+
+// findSetting returns the key of a setting, and the number of the last line before the next setting or the end of the text.
+func findSetting(text []byte, name string) (key *yaml.Node, end int, err error) {
+	var document yaml.Node
+	if err := yaml.Unmarshal(beforeValue.ReplaceAllFunc(text, input.PlainSpaces), &document); err != nil {
+		return nil, 0, err
+	}
+	if len(document.Content) == 0 || document.Content[0].Style&yaml.FlowStyle != 0 {
+		return nil, 0, fmt.Errorf("expected one setting to a line, without braces around them: change the setting '%s' by hand", name)
+	}
+
+	for pair := range slices.Chunk(document.Content[0].Content, 2) {
+		if key != nil {
+			return key, pair[0].Line - 1, nil
+		}
+		if pair[0].Value == name {
+			key = pair[0]
+		}
+	}
+
+	if key == nil {
+		return nil, 0, fmt.Errorf("the file has no setting '%s'", name)
+	}
+	return key, bytes.Count(text, []byte("\n")) + 1, nil
+}

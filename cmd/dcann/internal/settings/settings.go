@@ -1,0 +1,179 @@
+package settings
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/service"
+)
+
+// Settings are the flags of a server: the runtime's and its role's.
+type Settings struct {
+	Session *program.Session
+	Flags   *pflag.FlagSet
+	Args    []string // of the command line
+	Role    Role
+
+	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
+	Service service.Config
+
+	Backups BackupSettings // zero without Kind.Backups
+
+	kind      Kind
+	common    Flags
+	org       organisation // zero without Kind.Organisation
+	signsAs   identity
+	readyFile string
+	delay     time.Duration // of --shutdown-delay
+}
+
+// NewSettings returns the flags of a server, with their defaults.
+func (k Kind) NewSettings(a *program.Session) *Settings {
+	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), Role: k.New(), kind: k}
+	f := s.Flags
+	c := &s.Service
+	address, alias := k.addressNames()
+
+	s.common.Add(f)
+	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
+	f.StringVar(&c.HTTP, address, k.HTTP, "listen address, host:port; port 0 picks a free port")
+	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate for HTTPS; reloaded when it changes")
+	f.StringVar(&c.TLSKey, "tls-key", "", "PEM private key for --tls-cert")
+	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to keep serving at shutdown while /readyz fails, for load balancers")
+	program.AllowNever(f, "0s", "shutdown-delay")
+	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long to wait for in-flight requests at shutdown")
+	f.StringVar(&s.readyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
+	program.ReadyFile.Declare(f, "ready-file")
+	Annotate(f, IsPath, "data", "tls-cert", "tls-key", "ready-file")
+
+	c.Public = !k.Quiet
+	if k.Organisation != "" {
+		s.org.add(s)
+	}
+	if k.Backups {
+		s.Backups.Add(f)
+	}
+	s.Role.Add(s)
+
+	f.VisitAll(func(flag *pflag.Flag) {
+		names := []string{s.variable(flag.Name)}
+		if flag.Name == address {
+			names = append(names, s.variable(alias))
+		}
+		if k.Short == nil || k.Short(flag.Name) {
+			names = append(names, program.Variable(flag.Name))
+		}
+		program.SetVariables(flag, names...)
+	})
+	Alias(f, alias, address)
+	return s
+}
+
+func (k Kind) addressNames() (name, alias string) {
+	if k.Listen {
+		return "listen", "http"
+	}
+	return "http", "listen"
+}
+
+// variable returns the server's own variable for a setting.
+func (s *Settings) variable(setting string) string {
+	return program.Variable(s.kind.Name + "-" + setting)
+}
+
+// OnlyShared is a Kind.Short for a server that reads only the short variables that clients read too.
+func OnlyShared(setting string) bool {
+	return setting == "zone" || setting == "zone-root" || slices.Contains(program.SharedFlags(), setting)
+}
+
+// Share gives some of the server's flags to a command below it. After Configure, the result has the values that the
+// server has with the same environment and file.
+func (k Kind) Share(a *program.Session, c program.Command, names ...string) *Settings {
+	s := k.NewSettings(a)
+	for _, name := range names {
+		c.Flags().AddFlag(s.Flags.Lookup(name))
+	}
+	return s
+}
+
+// Configure completes the settings from the environment and the file. The error is a usage error.
+func (s *Settings) Configure() error { return Configure(s.Session, s.Flags) }
+
+// AddNetwork makes the shared flags --ca and --proxy-… settings of the server. An organisation's has them anyway.
+func (s *Settings) AddNetwork() {
+	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
+	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
+	Annotate(s.Flags, IsPath, "ca")
+}
+
+// Require returns a usage error if one of these settings is empty.
+func (s *Settings) Require(names ...string) error {
+	for _, name := range names {
+		if f := s.Flags.Lookup(name); f.Value.String() == "" {
+			return program.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
+		}
+	}
+	return nil
+}
+
+// read completes the settings and checks them. It opens no file that they name. The error is a usage error.
+func (s *Settings) read() (err error) {
+	k := s.kind
+	if format := s.Flags.Lookup("log-format"); k.LogAsOutput && !format.Changed && s.Session.Output == "json" {
+		_ = format.Value.Set("json") // the environment and the file still win
+	}
+	if err := s.Configure(); err != nil {
+		return err
+	}
+
+	if k.Organisation != "" {
+		if err := s.org.check(s); err != nil {
+			return err
+		}
+	}
+	required := []string{"data"}
+	if address, _ := k.addressNames(); k.HTTP != "" {
+		required = append(required, address)
+	}
+	if s.Service.TrustedProxies, err = s.common.TrustedProxies(); err != nil {
+		return err
+	}
+	err = cmp.Or(s.Require(required...), program.ConfigError(s.Service.Validate()),
+		Between("shutdown-delay", s.delay, 0, time.Hour), Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
+	if err != nil {
+		return err
+	}
+
+	if err := s.Role.Check(s); err != nil {
+		return program.Usage(err)
+	}
+	return program.ConfigError(service.CheckAddresses(s.addresses()...))
+}
+
+// IsAddress marks a setting of a Role whose value is a further address to listen at.
+const IsAddress = "dcann_address"
+
+// addresses returns the settings that say where the server listens.
+func (s *Settings) addresses() []service.Address {
+	public, _ := s.kind.addressNames()
+	all := []service.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.org.monitor}}
+	s.Flags.VisitAll(func(f *pflag.Flag) {
+		if _, listens := f.Annotations[IsAddress]; listens {
+			all = append(all, service.Address{Setting: f.Name, Value: f.Value.String()})
+		}
+	})
+	return all
+}
+
+// Between returns a usage error if the setting with this name is out of its range.
+func Between(name string, d, least, most time.Duration) error {
+	if d < least || d > most {
+		return program.Usagef("%s is %s: expected %s to %s", name, d, least, most)
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package settings
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// A working key is probed rarely, because a hardware module may count or bill its signatures.
+const (
+	signerProbeInterval = 10 * time.Second
+	signerRetryInterval = time.Second
+)
+
+// signerProbeText is no JWS, JSON or checkpoint, so its signature means nothing.
+const signerProbeText = "dcann tests that this key can sign"
+
+// signerProbe makes test signatures with the keys that a server has in an ssh-agent.
+type signerProbe struct {
+	keys []jws.PrivateKey
+	log  *slog.Logger
+
+	failure atomic.Pointer[error] // nil while all keys sign
+}
+
+// err returns why the last probe failed, or nil. It never waits for the agent.
+func (p *signerProbe) err() error {
+	if failure := p.failure.Load(); failure != nil {
+		return *failure
+	}
+	return nil
+}
+
+// probe tests each key, and logs the beginning and the end of a fault.
+func (p *signerProbe) probe() {
+	for _, key := range p.keys {
+		_, err := key.Sign([]byte(signerProbeText))
+		if errors.Is(err, keyfile.ErrAgentBusy) { // it signs for others, so the server must stay in service
+			p.log.Warn("the server refuses some requests that need a signature", "error", err)
+		} else if err != nil {
+			if before := p.failure.Swap(&err); before == nil {
+				p.log.Error("the server cannot sign", "error", err)
+			}
+			return
+		}
+	}
+
+	if before := p.failure.Swap(nil); before != nil {
+		p.log.Info("the server can sign again")
+	}
+}
+
+// run probes until ctx is done.
+func (p *signerProbe) run(ctx context.Context) {
+	for timeutil.Sleep(ctx, p.interval()) {
+		p.probe()
+	}
+}
+
+func (p *signerProbe) interval() time.Duration {
+	if p.err() != nil {
+		return signerRetryInterval
+	}
+	return signerProbeInterval
+}

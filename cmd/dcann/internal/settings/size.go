@@ -1,0 +1,39 @@
+package settings
+
+import (
+	"strconv"
+
+	"github.com/dcann/dcann/internal/input"
+)
+
+// Size is the value of a flag that takes a number of bytes, such as 512MiB.
+type Size[T int64 | uint64] struct{ Bytes *T }
+
+// Set implements pflag.Value.
+func (s Size[T]) Set(text string) error {
+	n, err := input.Size(text)
+	if err == nil {
+		*s.Bytes = T(n)
+	}
+	return err
+}
+
+// String implements pflag.Value.
+func (s Size[T]) String() string {
+	if s.Bytes == nil || *s.Bytes == 0 {
+		return "0" // pflag shows no default for 0
+	}
+	n := *s.Bytes
+	unit := "B"
+	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // nothing is rounded: the text may be read again
+		if n%1024 != 0 {
+			break
+		}
+		n = n / 1024
+		unit = larger
+	}
+	return strconv.FormatUint(uint64(n), 10) + unit
+}
+
+// Type implements pflag.Value.
+func (s Size[T]) Type() string { return "size" }

@@ -1,0 +1,15 @@
+package settings
+
+import (
+	"fmt"
+	"net/http"
+)
+
+// Text answers with one line of plain text, which no cache may keep.
+func Text(w http.ResponseWriter, status int, line string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	fmt.Fprintln(w, line)
+}

@@ -1,0 +1,22 @@
+package settings
+
+import "testing"
+
+// A node raises a low GOMAXPROCS (procs), unless the operator has set that variable (setting), or Go has lowered it below the
+// number of processors for a CPU limit.
+func TestOnlyASmallMachineGetsMoreProcs(t *testing.T) {
+	for _, c := range []struct {
+		name, setting     string
+		procs, processors int
+		want              bool
+	}{
+		{name: "a small machine", procs: 2, processors: 2, want: true},
+		{name: "a large machine", procs: 16, processors: 16, want: false},
+		{name: "the operator's setting", setting: "2", procs: 2, processors: 2, want: false},
+		{name: "a CPU limit", procs: 2, processors: 16, want: false},
+	} {
+		if got := needsMoreProcs(c.setting, c.procs, c.processors); got != c.want {
+			t.Errorf("%s: got %t, expected %t", c.name, got, c.want)
+		}
+	}
+}

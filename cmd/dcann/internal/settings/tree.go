@@ -1,0 +1,111 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
+)
+
+// Tree is a setting whose value is a YAML mapping, in a file or as the text of a flag or a variable. It may hold
+// secrets, so no message shows it.
+type Tree struct {
+	text string
+	node *yaml.Node
+	dir  string // where relative paths start
+}
+
+// Set implements pflag.Value. It never fails, since pflag would print the text.
+func (t *Tree) Set(text string) error { *t = Tree{text: text}; return nil }
+
+func (*Tree) String() string { return "" }
+
+// Type implements pflag.Value.
+func (*Tree) Type() string { return "YAML" }
+
+// Entry is a name in a Tree, and its value.
+type Entry struct {
+	Tree
+	Name string
+	Line int
+}
+
+// Entries returns the names of the mapping in their order. A setting that is absent or empty has none.
+func (t *Tree) Entries() (all []Entry, _ error) {
+	node := t.node
+	if node == nil {
+		var document yaml.Node
+		if yaml.Unmarshal([]byte(t.text), &document) != nil {
+			return nil, errors.New("expected YAML, such as {name: {setting: value}}")
+		} else if len(document.Content) == 0 {
+			return nil, nil
+		}
+		node = document.Content[0]
+	}
+	if node.Tag == "!!null" {
+		return nil, nil
+	} else if node.Kind != yaml.MappingNode {
+		return nil, errors.New(`expected indented lines of the form "name: …", without a leading "-"`)
+	}
+
+	for pair := range slices.Chunk(node.Content, 2) {
+		name := pair[0]
+		value := pair[1]
+		if slices.ContainsFunc(all, func(e Entry) bool { return e.Name == name.Value }) {
+			return nil, fmt.Errorf("%.40q appears twice (line %d): remove one", name.Value, name.Line)
+		}
+		if value.Alias != nil {
+			value = value.Alias
+		}
+		all = append(all, Entry{Tree{node: value, dir: t.dir}, name.Value, name.Line})
+	}
+	return all, nil
+}
+
+// Values returns the entry's value, or each value of its list.
+func (e Entry) Values() (values []string, _ error) {
+	switch n := e.node; {
+	case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):
+		return nil, fmt.Errorf(`%.40s: its quotes are typographic: expected straight ones, " (line %d)`, e.Name, e.Line)
+	case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
+		return []string{n.Value}, nil
+	case n.Kind == yaml.SequenceNode && n.Decode(&values) == nil:
+		return values, nil
+	}
+	return nil, fmt.Errorf("%.40s: expected a value or a list of values (line %d)", e.Name, e.Line)
+}
+
+// Apply sets those flags that have no value yet from the mapping. A hidden flag is no setting.
+func (t *Tree) Apply(flags *pflag.FlagSet) error {
+	entries, err := t.Entries()
+	for _, e := range entries {
+		f := flags.Lookup(e.Name)
+		if f == nil || f.Hidden {
+			names := slices.DeleteFunc(program.FlagNames(flags), func(name string) bool { return flags.Lookup(name).Hidden })
+			return fmt.Errorf("there is no setting %.24q (line %d)%s", e.Name, e.Line, input.DidYouMean(e.Name, names))
+		}
+
+		values, err := e.Values()
+		if _, several := f.Value.(pflag.SliceValue); err == nil && !several && len(values) != 1 {
+			err = fmt.Errorf("%s: expected one value (line %d)", e.Name, e.Line)
+		}
+		if err != nil {
+			return err
+		} else if f.Changed {
+			continue
+		}
+
+		for _, value := range values {
+			if err := setFrom(f, t.dir, value); err != nil {
+				return fmt.Errorf("%s: %v (line %d)", e.Name, err, e.Line)
+			}
+		}
+		f.Changed = true
+	}
+	return err
+}

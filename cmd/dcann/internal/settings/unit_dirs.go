@@ -1,0 +1,114 @@
+package settings
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// Needs says what a server needs of its machine. All paths are absolute.
+type Needs struct {
+	User      string
+	Data      string   // the directory that is the server's alone
+	Writes    []string // other directories that it writes to, and that others may use too
+	Reads     []string // the files that its command line and its configuration name
+	Addresses []string // that it listens on
+}
+
+// values returns the values of unitFile that depend on the machine.
+func (n Needs) values() map[string]any {
+	values := map[string]any{"User": n.User, "Usage": program.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
+	if privileged(n.Addresses) {
+		values["Capability"] = "CAP_NET_BIND_SERVICE"
+	}
+
+	var dirs, writes, runtime, setup []string
+	for _, dir := range append([]string{n.Data}, n.Writes...) {
+		dir = filepath.Clean(dir)
+		if slices.Contains(dirs, dir) {
+			continue
+		}
+		dirs = append(dirs, dir)
+		writes = append(writes, unitQuote(dir))
+		if name, ok := belowRun(dir); ok && !isShared(dir) {
+			runtime = append(runtime, unitQuote(name))
+		} else {
+			setup = append(setup, n.setUp(dir))
+		}
+	}
+
+	if slices.ContainsFunc(slices.Concat(dirs, n.Reads), isTemporary) {
+		values["PrivateTmp"] = "no" // a private /tmp would hide the files
+	}
+	values["Writes"] = strings.Join(writes, " ")
+	values["Runtime"] = strings.Join(runtime, " ")
+	values["Setup"] = setup
+
+	var reads []string
+	for _, path := range n.Reads {
+		if !slices.Contains(dirs, path) {
+			reads = append(reads, unitQuote(path))
+		}
+	}
+	values["Reads"] = strings.Join(reads, " ")
+	return values
+}
+
+// Reads returns the files and directories that the settings name, but for those that the server writes. They are
+// absolute if the configuration file was named by an absolute path.
+func Reads(flags *pflag.FlagSet) (paths []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		_, isPath := f.Annotations[IsPath]
+		_, isKey := f.Annotations[IsKey]
+		values := []string{f.Value.String()}
+		switch list, isList := f.Value.(pflag.SliceValue); {
+		case isList && f.Name == "zone":
+			values = list.GetSlice()
+		case isKey && !filepath.IsAbs(values[0]):
+			_, values[0], _ = strings.Cut(values[0], "=")
+		case !isPath && !isKey || slices.Contains([]string{"data", "ready-file", "revocations"}, f.Name):
+			return
+		}
+		paths = append(paths, slices.DeleteFunc(slices.Clone(values), func(v string) bool { return !filepath.IsAbs(v) })...)
+	})
+	return paths
+}
+
+// setUp says how to prepare a directory. Only the data directory changes its owner, if it exists.
+func (n Needs) setUp(dir string) string {
+	word := shellQuote(dir)
+	switch {
+	case isShared(dir):
+		return fmt.Sprintf("(%s is the system's: do not give it to %s. If that user cannot write there, name a directory below it)",
+			word, n.User)
+	case dir == filepath.Clean(n.Data):
+		return fmt.Sprintf("install -d -o %s -m 0700 %s", n.User, word)
+	}
+	return fmt.Sprintf("test -d %s || install -d -o %s -m 0755 %[1]s   # %[2]s must be able to write there", word, n.User)
+}
+
+// isShared reports whether a directory is one of the system's, which no service may own.
+func isShared(dir string) bool {
+	return slices.Contains(strings.Fields(`/ /boot /dev /dev/shm /etc /home /media /mnt /opt /root /run /run/lock /run/shm
+		/run/systemd /run/user /srv /tmp /usr /usr/local /var /var/cache /var/lib /var/local /var/lock /var/log /var/opt /var/run
+		/var/spool /var/tmp`), strings.Replace(dir, "/var/run/", "/run/", 1))
+}
+
+// belowRun returns the name of a directory for RuntimeDirectory. /run is empty after each boot, so systemd must make it.
+func belowRun(dir string) (string, bool) {
+	return strings.CutPrefix(strings.TrimPrefix(dir, "/var"), "/run/")
+}
+
+func isTemporary(path string) bool {
+	return strings.HasPrefix(path+"/", "/tmp/") || strings.HasPrefix(path+"/", "/var/tmp/")
+}
+
+// shellQuote quotes text as one word of a shell command, on one line.
+func shellQuote(text string) string {
+	return "'" + strings.NewReplacer("'", `'\''`, "\n", `'$'\n''`, "\r", `'$'\r''`).Replace(text) + "'"
+}
