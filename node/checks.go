@@ -60,7 +60,7 @@ func (n *Node) memberChecks(s *session) readiness.List {
 	return readiness.List{
 		readiness.Warn.Texts("split", s.cluster.SplitWarning()).WithOwnAlert(),
 		readiness.Warn.Texts("certificate", validity["public"], validity["node"]).WithOwnAlert(),
-		readiness.Warn.Texts("certificate-files", n.cert.ReloadWarning()),
+		readiness.Warn.Texts("certificate-files", n.public.Certificate().ReloadWarning()),
 		readiness.Warn.Texts("ca", n.ca.Warnings("ca")...),
 		readiness.Warn.Texts("peer-port", peerPort...),
 		readiness.Warn.If("founding-marker", n.markerMissing.Load(), markerWarning),
@@ -155,8 +155,8 @@ func (n *Node) validityWarnings() map[string]string {
 	if n.mesh != nil {
 		warnings["node"] = n.mesh.ValidityWarning()
 	}
-	if n.cert != nil {
-		warnings["public"] = n.cert.ValidityWarning()
+	if n.public.Certificate() != nil {
+		warnings["public"] = n.public.Certificate().ValidityWarning()
 	}
 	return warnings
 }

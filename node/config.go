@@ -194,6 +194,9 @@ type Parts struct {
 	// Config.ManualFounding. It may be nil. dcann serve looks for the backups of an earlier registry.
 	CheckFounding func(context.Context) error
 
+	// OnLock is called once the data directory is locked. It may be nil.
+	OnLock func() error
+
 	// ListBackups is cluster.Config.ListBackups. It may be nil.
 	ListBackups func(ctx context.Context) ([]string, error)
 
@@ -300,8 +303,8 @@ func (c Config) Validate() error {
 // listener returns the settings of the public listener.
 func (c Config) listener() service.Config {
 	return service.Config{
-		HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey,
-		TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback,
+		Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Public: true, Grace: c.ShutdownGrace,
+		TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback, OnLock: c.OnLock,
 	}
 }
 

@@ -15,7 +15,7 @@ const diskEvery = 2 * time.Second
 // memoryEvery is how often the node checks whether its state has outgrown the memory limit.
 const memoryEvery = time.Hour
 
-// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads certificates.
+// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads its certificate.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.NewTicker(diskEvery)
 	defer disk.Stop()
@@ -25,7 +25,7 @@ func (n *Node) maintain(ctx context.Context) {
 	defer memory.Stop()
 
 	watch := diskLog{min: n.config.MinFree}
-	var publicCertLog, nodeCertLog service.ReloadLog // each remembers what it has logged
+	var reloads service.ReloadLog // remembers what it has logged
 	var peerWarnings []string
 	for {
 		select {
@@ -35,14 +35,11 @@ func (n *Node) maintain(ctx context.Context) {
 			n.withSession(func(s *session) { watch.check(s.cluster.Status().Free, n.log) })
 			n.retryMarker()
 		case <-certificates.C:
-			n.followCertificates(&publicCertLog, &nodeCertLog)
+			n.followCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
-			n.log.Info("reload requested: checking for new certificates")
-			// Forget what was logged, so that the operator sees a lasting error again.
-			publicCertLog = service.ReloadLog{}
-			nodeCertLog = service.ReloadLog{}
-			n.followCertificates(&publicCertLog, &nodeCertLog)
+			reloads = service.ReloadLog{} // so that the operator sees a lasting error again
+			n.followCertificate(&reloads)
 		case <-memory.C:
 			n.withSession(n.checkMemory)
 		}
@@ -52,6 +49,7 @@ func (n *Node) maintain(ctx context.Context) {
 // Reload asks the node to check at once whether its certificate, key or CA files have changed. It does not wait
 // for the result.
 func (n *Node) Reload() {
+	n.public.Reload()
 	select {
 	case n.reload <- struct{}{}:
 	default: // a check is already pending
@@ -66,14 +64,11 @@ func (n *Node) withSession(do func(*session)) {
 	}
 }
 
-// followCertificates reloads the certificates whose files have changed. The two arguments log the results.
-func (n *Node) followCertificates(publicCertLog, nodeCertLog *service.ReloadLog) {
-	if n.cert != nil {
-		n.cert.Follow(n.log, publicCertLog)
-	}
+// followCertificate reloads the certificate for other nodes if its files have changed.
+func (n *Node) followCertificate(reloads *service.ReloadLog) {
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
-		nodeCertLog.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
+		reloads.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
 	}
 }
 

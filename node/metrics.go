@@ -154,19 +154,19 @@ func certificates(v scrape, emit func(float64, ...string)) {
 	if m := v.node.mesh; m != nil {
 		emit(float64(m.Expires().Unix()), "node")
 	}
-	if c := v.node.cert; c != nil {
+	if c := v.node.public.Certificate(); c != nil {
 		emit(float64(c.Expires().Unix()), "public")
 	}
 }
 
 var connectionMetrics = []metric{
 	gauge("dcann_http_connections", "Connections to the public address.", func(v scrape) float64 {
-		open, _, _ := v.node.connections.Counts()
+		open, _, _ := v.node.public.Connections().Counts()
 		return float64(open)
 	}),
 	metricOf("dcann_http_connections_closed_total", "Connections to the public address that were closed because there were too many: those that waited for a request, or new ones.", prometheus.CounterValue,
 		func(v scrape, emit func(float64, ...string)) {
-			_, evicted, refused := v.node.connections.Counts()
+			_, evicted, refused := v.node.public.Connections().Counts()
 			emit(float64(evicted), "waiting")
 			emit(float64(refused), "new")
 		}, "which"),

@@ -17,8 +17,8 @@ import (
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -38,8 +38,7 @@ type Node struct {
 	config    Config
 	version   string
 	log       *slog.Logger
-	lock      *service.DirLock
-	cert      *service.Certificate    // nil without TLS
+	public    *service.Service        // the locked directory, and the public listener
 	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
 	logSigner *logsigner.Signer       // signs the transparency log; nil without a checkpoint key
 	witnesses *proof.Trust            // outside servers that cosign that log; nil if none is configured
@@ -67,14 +66,13 @@ type Node struct {
 	backupFiles *lastbackup.Manifest
 	runs        *lastbackup.Runs
 
-	descriptors   descriptors          // the process's limit of open files
-	connections   *service.Connections // the TCP listener under public
-	public, admin net.Listener         // admin is nil if it is off
-	adminToken    string               // token for calls to admin; empty for a unix socket
-	ready, broken chan struct{}        // see Ready and Broken
-	drain         service.Drain        // begins when Run is asked to stop
-	stopping      chan struct{}        // closed when Run stops accepting requests
-	reload        chan struct{}        // holds one request of Reload for the maintenance loop
+	descriptors   descriptors   // the process's limit of open files
+	admin         net.Listener  // nil if it is off
+	adminToken    string        // token for calls to admin; empty for a unix socket
+	ready, broken chan struct{} // see Ready and Broken
+	drain         service.Drain // begins when Run is asked to stop
+	stopping      chan struct{} // closed when Run stops accepting requests
+	reload        chan struct{} // holds one request of Reload for the maintenance loop
 	closeOnce     sync.Once
 	closeErr      error
 }
@@ -100,13 +98,10 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 		ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}),
 		reload: make(chan struct{}, 1),
 	}
-	n.lock, err = service.LockDir(config.Data, log)
-	if err != nil {
+	if n.public, err = service.Lock(config.listener(), log); err != nil {
 		return nil, err
 	}
-
 	log.Info("starting", "version", version)
-	n.lock.WarnIfKilled(log)
 
 	n.lastBackup = lastbackup.Open(config.Data)
 	n.lastChanges = lastbackup.OpenChanges(config.Data)
@@ -137,11 +132,7 @@ func (c Config) complete() (Config, error) {
 // open opens the parts of n. After an error, Close closes the parts that are open.
 func (n *Node) open(ctx context.Context) (err error) {
 	data := n.config.Data
-	maxOpenFiles, err := service.CountDescriptors()
-	if err != nil {
-		return err
-	}
-	n.descriptors = descriptors(maxOpenFiles)
+	n.descriptors = descriptors(n.public.Descriptors)
 	if err := checkSpace(data, min(startFree, n.config.MinFree)); err != nil {
 		return err
 	}
@@ -186,21 +177,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 
 // listen binds the public listener and the admin listener.
 func (n *Node) listen() (err error) {
-	if n.config.TLSCert != "" {
-		n.cert, err = service.OpenCertificate(n.config.TLSCert, n.config.TLSKey)
-		if err != nil {
-			return err
-		}
-	}
-
-	maxConnections := min(n.descriptors.public(), int(n.config.memoryBudgets().connections))
-	n.connections, err = service.ListenHTTP(n.config.listener(), maxConnections)
-	if err != nil {
+	if err := n.public.Listen(min(n.descriptors.public(), int(n.config.memoryBudgets().connections))); err != nil {
 		return err
-	}
-	n.public = n.connections
-	if n.cert != nil {
-		n.public = tls.NewListener(n.connections, n.cert.TLSConfig())
 	}
 
 	n.admin, err = service.ListenAdmin(n.config.Admin)
@@ -221,13 +199,7 @@ func (n *Node) isFounder() bool {
 }
 
 // URL returns the URL of the public listener, without a trailing slash.
-func (n *Node) URL() string {
-	scheme := "http"
-	if n.cert != nil {
-		scheme = "https"
-	}
-	return scheme + "://" + n.public.Addr().String()
-}
+func (n *Node) URL() string { return n.public.URL() }
 
 // Admin returns the address of the operator's listener, "unix:<path>" or host:port, or "off" if there is
 // none.
@@ -241,12 +213,17 @@ func (n *Node) Admin() string {
 	return n.admin.Addr().String()
 }
 
+// Addresses returns the content of the node's ready file.
+func (n *Node) Addresses() server.Addresses {
+	return server.Addresses{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}
+}
+
 // Ready returns a channel that is closed once the node answers and has a policy. If Run fails before that,
 // the channel stays open.
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
 // Broken returns a channel that is closed when the state, the Raft log or the cluster fails permanently. Run then
-// returns, and the caller must call Close. Both may block forever if the disk hangs, so the caller should exit the
+// returns, and the caller must call Close. Both may block forever if the disk hangs, so server.Run ends the
 // process after a timeout.
 func (n *Node) Broken() <-chan struct{} { return n.broken }
 
@@ -275,19 +252,14 @@ func (n *Node) reopening() bool {
 // snapshot. After that time Alive fails, because a restart may help.
 const reopenTime = 10 * time.Minute
 
-// Close closes everything that Open opened, in an order that loses no data: the listeners, Raft, the state.
+// Close closes everything that Open opened, in an order that loses no data: Raft, the state, the directory.
 // Run must have returned. Further calls return the same error.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() {
 		var errs []error
-		for _, l := range []net.Listener{n.public, n.admin} {
-			if l != nil {
-				if err := l.Close(); !errors.Is(err, net.ErrClosed) {
-					errs = append(errs, err)
-				}
-			}
+		if n.admin != nil {
+			_ = n.admin.Close() // Run may have closed it
 		}
-
 		if s := n.current.Swap(nil); s != nil {
 			errs = append(errs, s.close())
 		}
@@ -296,7 +268,7 @@ func (n *Node) Close() error {
 		}
 
 		n.runs.Close()
-		errs = append(errs, n.lock.Release())
+		errs = append(errs, n.public.Close())
 		n.closeErr = errors.Join(errs...)
 	})
 	return n.closeErr
@@ -317,14 +289,10 @@ func (n *Node) Run(parent context.Context) error {
 		})
 	}
 
-	public := api.HTTPServer(n.drain.Handler(n.markPlannedOutages(n.publicHandler())), n.log)
-	n.connections.Serves(public)
-	servers := []*http.Server{public}
-	start("http listener", func() error { return service.Serve(public, n.public) })
+	public := n.drain.Handler(n.markPlannedOutages(n.publicHandler()))
+	start("http listener", func() error { return n.public.Serve(ctx, public) })
 	if n.admin != nil {
-		operator := n.adminServer()
-		servers = append(servers, operator)
-		start("admin listener", func() error { return service.Serve(operator, n.admin) })
+		start("admin listener", func() error { return service.ServeUntil(ctx, n.adminServer(), n.admin, n.config.ShutdownGrace, n.log) })
 	}
 
 	start("registry", func() error { return n.runSessions(ctx) })
@@ -352,26 +320,8 @@ func (n *Node) Run(parent context.Context) error {
 	if s := n.current.Load(); s != nil {
 		s.api.Close()
 	}
-	n.shutDown(servers)
-	work.Wait()
+	work.Wait() // no handler uses the session after this, so it may be closed
 	return failure
-}
-
-// shutDown waits for the running requests, and cuts them off after the grace period. When it returns, no handler
-// uses the session any more, so the session may be closed.
-func (n *Node) shutDown(servers []*http.Server) {
-	ctx, cancel := context.WithTimeout(context.Background(), n.config.ShutdownGrace)
-	defer cancel()
-	for _, s := range servers {
-		if err := s.Shutdown(ctx); err != nil {
-			n.log.Warn("some requests were cut off at shutdown", "grace", n.config.ShutdownGrace, "error", err)
-			_ = s.Close()
-		}
-	}
-
-	if s := n.current.Load(); s != nil {
-		s.handlers.End()
-	}
 }
 
 // Country returns the country of the current policy. If no policy is loaded, it returns the configured country.

@@ -252,7 +252,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 func TestStopFinishesRequestsInFlight(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = patience, testkit.Address(t) }) // no other test takes the port
-	conn, err := net.Dial("tcp", n.public.Addr().String())
+	conn, err := net.Dial("tcp", n.public.Connections().Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -267,7 +267,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 
 	n.stop() // the handler has the request now, and waits for its body
 	for {    // the listener is closed first
-		probe, err := net.Dial("tcp", n.public.Addr().String())
+		probe, err := net.Dial("tcp", n.public.Connections().Addr().String())
 		if err != nil {
 			break
 		}
@@ -307,7 +307,7 @@ func TestSecondNodeOnTheSameData(t *testing.T) {
 func TestAddressInUse(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
-	c := Config{Data: t.TempDir(), HTTP: n.public.Addr().String(), Admin: AdminOff, Dev: true}
+	c := Config{Data: t.TempDir(), HTTP: n.public.Connections().Addr().String(), Admin: AdminOff, Dev: true}
 	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, ErrAddressInUse) ||
 		!strings.Contains(err.Error(), c.HTTP) {
 		t.Errorf("got %v, want an error that says which address is in use", err)
@@ -349,7 +349,7 @@ func TestTLSWithReload(t *testing.T) {
 	}
 
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
-	if _, err := n.cert.Reload(); err != nil {
+	if _, err := n.public.Certificate().Reload(); err != nil {
 		t.Fatal(err)
 	}
 	if got := serial(); got != 2 {

@@ -294,7 +294,7 @@ func (n *Node) endSession(s *session) error {
 	n.sessionEnded.Store(&ended)
 	n.current.Store(nil)
 
-	cut := time.AfterFunc(sessionEndGrace, n.connections.Cut) // a stalled client must not block the node
+	cut := time.AfterFunc(sessionEndGrace, n.public.Connections().Cut) // a stalled client must not block the node
 	defer cut.Stop()
 	return s.close()
 }

@@ -165,3 +165,28 @@ func TestCertificateWarnings(t *testing.T) {
 		}
 	}
 }
+
+// Reload checks the files at once, and does not wait for the next regular check.
+func TestReloadRereadsCertificateImmediately(t *testing.T) {
+	t.Parallel()
+	certFile := filepath.Join(t.TempDir(), "c.pem")
+	keyFile := filepath.Join(t.TempDir(), "k.pem")
+
+	// The last argument is the certificate's serial number.
+	pemtest.WriteCertificate(t, certFile, keyFile, 1)
+	c, err := OpenCertificate(certFile, keyFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	pemtest.WriteCertificate(t, certFile, keyFile, 2)
+	synctest.Test(t, func(t *testing.T) { // in which no time passes by itself
+		s := &Service{log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}
+		go s.followCertificate(t.Context())
+		s.Reload()
+		synctest.Wait()
+		if got := c.Leaf().SerialNumber.Int64(); got != 2 {
+			t.Errorf("certificate %d is in use, want 2", got)
+		}
+	})
+}

@@ -9,7 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
+	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/requestlog"
@@ -19,11 +19,14 @@ import (
 // Service is a locked data directory, and a listener with its limits and its certificate. Call Open, Serve and
 // Close, in this order.
 type Service struct {
+	Descriptors int // see CountDescriptors
+
 	config      Config
 	log         *slog.Logger
 	lock        *DirLock
 	cert        *Certificate // nil without TLS
 	connections *Connections // nil without a listener
+	reload      chan struct{}
 }
 
 // Config has the settings of a Service.
@@ -43,8 +46,8 @@ type Config struct {
 	// Grace is how long the requests under way may take to end at a stop.
 	Grace time.Duration
 
-	// Reload makes Serve look at the certificate's files at once. It may be nil.
-	Reload <-chan os.Signal
+	// OnLock is called once the directory is locked. It may be nil.
+	OnLock func() error
 }
 
 // Validate checks the address and the names of the files for TLS. The error's kind is Invalid.
@@ -68,39 +71,58 @@ const serviceConnections = 1024
 // Open locks the directory and binds the listener. The error's kind is Invalid for a wrong configuration. It is
 // Unavailable if another process uses the directory or the address, or if a certificate and its key do not
 // belong together.
-func Open(c Config, log *slog.Logger) (s *Service, err error) {
-	if c.Data == "" {
-		return nil, invalid("the setting 'data' is empty: expected the directory for the server's files")
-	}
-	descriptors, err := CountDescriptors()
-	if err := cmp.Or(c.Validate(), err); err != nil {
-		return nil, err
-	}
-
-	s = &Service{config: c, log: log}
-	if s.lock, err = LockDir(c.Data, log); err != nil {
-		return nil, err
-	}
-	s.lock.WarnIfKilled(log)
-
-	if c.TLSCert != "" {
-		s.cert, err = OpenCertificate(c.TLSCert, c.TLSKey)
-	}
-	if c.HTTP != "" && err == nil {
-		most := Places(descriptors)
-		if !c.Public {
-			most = min(most, serviceConnections)
-		}
-		s.connections, err = ListenHTTP(c, most)
-	}
+func Open(c Config, log *slog.Logger) (*Service, error) {
+	s, err := Lock(c, log)
 	if err != nil {
+		return nil, err
+	}
+
+	most := Places(s.Descriptors)
+	if !c.Public {
+		most = min(most, serviceConnections)
+	}
+	if err := s.Listen(most); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
 }
 
-// URL returns the address of the listener, without a trailing slash.
+// Lock is the first half of Open, for a server that has more to do before it listens.
+func Lock(c Config, log *slog.Logger) (*Service, error) {
+	descriptors, err := CountDescriptors()
+	if err := cmp.Or(c.Validate(), err); err != nil {
+		return nil, err
+	}
+
+	lock, err := LockDir(c.Data, log)
+	if err != nil {
+		return nil, err
+	}
+	lock.WarnIfKilled(log)
+	if c.OnLock != nil {
+		if err := c.OnLock(); err != nil {
+			return nil, errors.Join(err, lock.Release())
+		}
+	}
+	return &Service{Descriptors: descriptors, config: c, log: log, lock: lock, reload: make(chan struct{}, 1)}, nil
+}
+
+// Listen is the second half of Open. It allows so many connections.
+func (s *Service) Listen(most int) (err error) {
+	if s.config.TLSCert != "" {
+		s.cert, err = OpenCertificate(s.config.TLSCert, s.config.TLSKey)
+	}
+	if s.config.HTTP != "" && err == nil {
+		s.connections, err = ListenHTTP(s.config, most)
+	}
+	return err
+}
+
+// URL returns the address of the listener, without a trailing slash, or "" if there is none.
 func (s *Service) URL() string {
+	if s.connections == nil {
+		return ""
+	}
 	if s.cert != nil {
 		return "https://" + s.connections.Addr().String()
 	}
@@ -118,42 +140,44 @@ func (s *Service) Connections() *Connections { return s.connections }
 
 // Serve answers requests until ctx is done, and waits for their handlers.
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
-	var running Handlers
-	defer running.End()
-
-	server := HTTPServer(running.Guard(h), s.log)
+	server := HTTPServer(h, s.log)
 	s.connections.Serves(server)
 	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2
 	}
 
-	listener := net.Listener(s.connections)
-	var reload <-chan time.Time
-	if s.cert != nil {
-		listener = tls.NewListener(listener, s.cert.TLSConfig())
-		reload = time.Tick(CertificateEvery)
+	if s.cert == nil {
+		return ServeUntil(ctx, server, s.connections, s.config.Grace, s.log)
 	}
 
-	served := make(chan error)
-	go func() { served <- Serve(server, listener) }()
-	for reloads := new(ReloadLog); ; {
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	following.Go(func() { s.followCertificate(ctx) })
+	return ServeUntil(ctx, server, tls.NewListener(s.connections, s.cert.TLSConfig()), s.config.Grace, s.log)
+}
+
+// followCertificate loads the certificate whenever its files have changed, until ctx is done.
+func (s *Service) followCertificate(ctx context.Context) {
+	var reloads ReloadLog
+	for tick := time.Tick(CertificateEvery); ; {
 		select {
-		case <-reload:
-			s.cert.Follow(s.log, reloads)
-		case signal := <-s.config.Reload:
-			s.log.Info("reloading", "signal", signal.String())
-			if s.cert != nil {
-				s.cert.Follow(s.log, reloads)
-			}
-		case err := <-served:
-			return errors.Join(err, server.Close())
+		case <-tick:
+		case <-s.reload:
+			reloads = ReloadLog{} // so that the operator sees a lasting error again
 		case <-ctx.Done():
-			grace, cancel := context.WithTimeout(context.Background(), s.config.Grace)
-			_ = server.Shutdown(grace)
-			cancel()
-			_ = server.Close() // callers ask again
-			return <-served
+			return
 		}
+		s.cert.Follow(s.log, &reloads)
+	}
+}
+
+// Reload makes Serve look at the certificate's files at once.
+func (s *Service) Reload() {
+	select {
+	case s.reload <- struct{}{}:
+	default: // a check is already pending
 	}
 }
 
@@ -185,4 +209,28 @@ func Serve(s *http.Server, l net.Listener) error {
 		return err
 	}
 	return nil
+}
+
+// ServeUntil runs s on l until ctx is done. The requests under way then get grace to end, and are cut off after it. It returns
+// when their handlers have.
+func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
+	var running Handlers
+	defer running.End()
+	defer s.Close()
+	s.Handler = running.Guard(s.Handler)
+
+	served := make(chan error)
+	go func() { served <- Serve(s, l) }()
+	select {
+	case err := <-served:
+		return err
+	case <-ctx.Done():
+	}
+
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	defer cancel()
+	if err := s.Shutdown(ending); err != nil && grace > 0 {
+		log.Warn("some requests were cut off at shutdown", "grace", grace, "error", err)
+	}
+	return <-served
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -281,7 +282,7 @@ func BenchmarkHotResolve(b *testing.B) {
 	ids := createPassports(f, passportCount(10_000))
 	address := strings.TrimPrefix(f.url, "http://")
 	sample := f.get(wire.PathIdentifiers+string(ids[0])).want(b, 200)
-	bare := bareServer(b, sample, HTTPServer(f.echo, f.Server.log))
+	bare := bareServer(b, sample, serving.HTTPServer(f.echo, f.Server.log))
 	all := requests(wire.PathIdentifiers+"%s", ids)
 	order := make([]int, 1<<16)
 	z := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.07, 1, uint64(len(ids)-1))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -93,7 +94,7 @@ func serveInMemory(t *testing.T, version int, handler http.HandlerFunc) *http.Cl
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(version == 1)
 	protocols.SetUnencryptedHTTP2(version == 2)
-	server := HTTPServer(handler, slog.New(slog.DiscardHandler))
+	server := serving.HTTPServer(handler, slog.New(slog.DiscardHandler))
 	server.Protocols = protocols
 	l := memnet.Listen()
 	var serving sync.WaitGroup

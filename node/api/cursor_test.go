@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -226,7 +227,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	server := httptest.NewServer(HTTPServer(s.echo, s.log).Handler)
+	server := httptest.NewServer(serving.HTTPServer(s.echo, s.log).Handler)
 	defer func() {
 		s.Close() // ends the streams, for which server.Close waits
 		server.Close()

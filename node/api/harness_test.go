@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/readiness"
+	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -158,7 +159,7 @@ func (f *fixture) serve(change func(*http.Server)) {
 
 	transport.MaxIdleConnsPerHost = 64
 	transport.DisableCompression = true
-	server := HTTPServer(f.echo, f.Server.log)
+	server := serving.HTTPServer(f.echo, f.Server.log)
 	if change != nil {
 		change(server)
 	}

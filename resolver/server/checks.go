@@ -14,7 +14,7 @@ import (
 
 // Checks returns the resolver's checks. A failing country is only a warning, because the others are still served.
 func (s *Server) Checks() readiness.List {
-	evidence := s.evidence()
+	evidence := s.fetchLog.Evidence()
 	return append(zonewatch.Checks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),
 		readiness.Fail.Check("cache", s.store.check()),

@@ -19,18 +19,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/zonewatch"
@@ -94,7 +89,6 @@ type Server struct {
 	transport http.RoundTripper // only for pinned nodes: a root zone has its own
 
 	fetchLog *telemetry.FetchLog
-	fetches  *prometheus.CounterVec
 	mu       sync.Mutex
 	failing  map[registry.Country]error // the countries whose last fetch has failed, and how
 }
@@ -127,11 +121,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		return nil, err
 	}
 
-	s.fetchLog = telemetry.NewFetchLog(log, s.store.Dir)
-	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
-		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
-		[]string{"country", "result"})
-
+	s.fetchLog = telemetry.NewFetchLog(log, s.store.Dir, c.HTTP.Metrics)
 	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
 	options := resolver.Options{
 		Cache: s.store, ExclusiveCache: true, Refresh: c.Refresh, MaxStale: c.MaxStale, Follow: c.Follow,
@@ -143,11 +133,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 	s.resolver = resolver.New(trust, options)
 
-	c.HTTP.Metrics.MustRegister(s.fetches, telemetry.FollowMetrics(s.resolver.FollowLag),
-		telemetry.NewTransportMetrics(s.resolver.Stats),
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
-			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
+	c.HTTP.Metrics.MustRegister(telemetry.FollowMetrics(s.resolver.FollowLag), telemetry.NewTransportMetrics(s.resolver.Stats))
 
 	if c.HTTP.Checks == nil {
 		c.HTTP.Checks = s.Checks
@@ -236,23 +222,10 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e == nil || e.Kind == resolver.Absent { // a proof that the record does not exist is a success too
-		s.fetches.WithLabelValues(string(country), "proved").Inc()
+	if e == nil || e.Kind == resolver.Absent {
 		delete(s.failing, country)
 		return
 	}
-
-	result := string(e.Kind)
-	if e.Lie != nil {
-		result = "lie"
-	}
-	s.fetches.WithLabelValues(string(country), result).Inc()
 	s.failing[country] = cause.Of(e).Attach(
 		fmt.Errorf("country %s was %s when it was last asked%s", country, e.Kind, errtext.CauseSuffix(e)))
-}
-
-// evidence counts the files in evidence/. Files with a dot in their name, such as temporary ones, are not evidence.
-func (s *Server) evidence() int {
-	all, _ := os.ReadDir(filepath.Join(s.config.Data, string(resolver.Evidence)))
-	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }

@@ -4,8 +4,14 @@ package telemetry
 import (
 	"context"
 	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/registry"
@@ -17,10 +23,11 @@ const (
 	shortestOutage = time.Second // one failing record among good ones must not log a recovery each time
 )
 
-// FetchLog takes the results of a resolver's fetches. It is safe for concurrent use.
+// FetchLog takes the results of a resolver's fetches, and logs and counts them. It is safe for concurrent use.
 type FetchLog struct {
-	log   *slog.Logger
-	cache resolver.Dir // has the evidence
+	counts *prometheus.CounterVec
+	log    *slog.Logger
+	cache  resolver.Dir // has the evidence
 
 	mu      sync.Mutex
 	logged  map[failure]time.Time
@@ -40,9 +47,21 @@ type outage struct {
 	logged   bool
 }
 
-// NewFetchLog returns a FetchLog for the resolver that keeps its evidence in cache.
-func NewFetchLog(log *slog.Logger, cache resolver.Dir) *FetchLog {
-	return &FetchLog{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
+// NewFetchLog returns a FetchLog for the resolver that keeps its evidence in cache, and registers its metrics.
+func NewFetchLog(log *slog.Logger, cache resolver.Dir, metrics prometheus.Registerer) *FetchLog {
+	l := &FetchLog{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
+	l.counts = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
+		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
+		[]string{"country", "result"})
+	metrics.MustRegister(l.counts, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
+		Help: "Files with evidence against a log."}, func() float64 { return float64(l.Evidence()) }))
+	return l
+}
+
+// Evidence counts the files with evidence. Files with a dot in their name, such as temporary ones, are none.
+func (l *FetchLog) Evidence() int {
+	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // absent until a log misbehaves
+	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 
 // Observe takes the calls of resolver.Options.OnFetch.
@@ -50,10 +69,17 @@ func (l *FetchLog) Observe(country registry.Country, e *resolver.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if e == nil || e.Kind == resolver.Absent {
+	if e == nil || e.Kind == resolver.Absent { // a proof that the record does not exist is a success too
+		l.counts.WithLabelValues(string(country), "proved").Inc()
 		l.recovered(country)
 		return
 	}
+
+	result := string(e.Kind)
+	if e.Lie != nil {
+		result = "lie"
+	}
+	l.counts.WithLabelValues(string(country), result).Inc()
 
 	o := l.outages[country]
 	if o == nil {

@@ -8,13 +8,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/dcann/dcann/resolver"
 )
 
 func TestEachOutageEndsWithRecovery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		log := NewFetchLog(slog.New(slog.NewTextHandler(&out, nil)), "")
+		log := NewFetchLog(slog.New(slog.NewTextHandler(&out, nil)), "", prometheus.NewRegistry())
 		failure := &resolver.Error{Kind: resolver.Unreachable, Detail: "https://user:secret@node has no proof of did:dcann:xz:abc"}
 
 		for _, step := range []struct {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -53,7 +53,7 @@ func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, fl
 	cmd.Stderr = stderr
 	p.Process = proc.Start(t, cmd)
 
-	var r program.Readiness
+	var r server.Addresses
 	if err := p.Await(t.Context(), func() error { return readJSON(ready, &r) }); err != nil {
 		t.Fatal(err)
 	}

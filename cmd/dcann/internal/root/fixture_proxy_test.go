@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
@@ -107,7 +107,7 @@ func (f *proxyFixture) serve(args ...string) {
 	data := f.orgAdmin.file(f.uniqueName())
 	args = append(args, "--registry", f.address, "--trust", f.trust, "--data", data, "--ready-file", data+".ready")
 	startCommand(f.t, nil, args...)
-	testkit.Until(f.t, func() error { return readJSON(data+".ready", new(settings.Readiness)) })
+	testkit.Until(f.t, func() error { return readJSON(data+".ready", new(server.Addresses)) })
 }
 
 // uniqueName returns a word that no other call returns.

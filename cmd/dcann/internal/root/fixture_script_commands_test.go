@@ -21,8 +21,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peer"
 )
@@ -88,7 +88,7 @@ func requireUsage(ts *testscript.TestScript, neg bool, ok bool, usage string) {
 
 func scriptReady(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 1, "ready FILE")
-	var r program.Readiness
+	var r server.Addresses
 	ts.Check(testkit.Poll(context.Background(), waitTimeout, func() error { return readJSON(ts.MkAbs(args[0]), &r) }))
 	ts.Check(os.Rename(ts.MkAbs(args[0]), ts.MkAbs(args[0])+".seen"))
 	ts.Setenv("DCANN_REGISTRY", r.HTTP)

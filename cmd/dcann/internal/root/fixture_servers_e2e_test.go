@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/jsonlog"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
@@ -129,7 +129,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 		}
 	}
 
-	var ready settings.Readiness
+	var ready server.Addresses
 	await(func() error { return readJSON(s.file("of-flag.json"), &ready) })
 
 	made, _ := filepath.Glob(s.file("of-*"))
@@ -178,7 +178,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 }
 
 // probe checks the health and metrics endpoints, and expects the certificate with this serial number.
-func (s serverCase) probe(ready settings.Readiness, serial int64) error {
+func (s serverCase) probe(ready server.Addresses, serial int64) error {
 	patterns := map[string]string{ready.HTTP + s.probePrefix + "/livez": `^200 ok\n$`, ready.HTTP + s.probePrefix + "/readyz": `^200 ok\n$`,
 		ready.HTTP + "/metrics": `(?s)^200 .*\ndcann_certificate_expiry_timestamp_seconds.*\ndcann_ready 1\n`}
 	if s.organisation != "" {

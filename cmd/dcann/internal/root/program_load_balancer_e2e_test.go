@@ -20,7 +20,7 @@ import (
 
 	"github.com/dcann/dcann/apps/webwallet"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/explorer"
@@ -66,7 +66,7 @@ func expectRowForEachServer(t *testing.T, c *cobra.Command, servers []serverCase
 }
 
 // startWithLongDelay starts a server that drains until the test ends, and waits until it is ready.
-func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready settings.Readiness) {
+func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready server.Addresses) {
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready set
 }
 
 // expectDraining expects a server that is alive but not ready, and closes each connection after one response.
-func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready settings.Readiness) {
+func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.Addresses) {
 	public := ready.HTTP + s.probePrefix
 	if err := p.Await(t.Context(), func() error { return checkResponse(public+"/readyz", `^503 `, 0) }); err != nil {
 		t.Fatal(err)

@@ -60,7 +60,7 @@ func TestEachServerKeepsTheRulesOfStoredData(t *testing.T) {
 	t.Parallel()
 	for _, kind := range serverKinds() {
 		rules := rulesByServer[kind.Name]
-		flags, _ := kind.New(new(program.Session))
+		flags := kind.NewSettings(new(program.Session)).Flags
 		if flags.Lookup("backup-dir") != nil && rules.BackupsAreEncrypted.test == nil {
 			t.Errorf("the %s has backups: expected a test of their encryption", kind.Name)
 		}

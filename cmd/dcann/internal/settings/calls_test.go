@@ -28,7 +28,10 @@ func TestOperatorsCallsAreLogged(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	served := make(chan error)
 	handler := adminrpc.Handle(func(*http.Request) (int, error) { return 0, registry.Errorf(registry.NotFound, "no such account") })
-	go func() { served <- servePrivate(ctx, l, handler, slog.New(slog.NewTextHandler(&lines, nil))) }()
+	log := slog.New(slog.NewTextHandler(&lines, nil))
+	socket := service.HTTPServer(handler, log)
+	service.LogCalls(socket, log)
+	go func() { served <- service.ServeUntil(ctx, socket, l, 0, log) }()
 
 	refusal := operator.Call(ctx, http.MethodPost, "/release?who=alice", nil, nil)
 	stop()

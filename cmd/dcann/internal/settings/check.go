@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -14,19 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/service"
 )
 
-// FileKind is a kind of server that has a configuration file.
-type FileKind struct {
-	Name string
-
-	// Needs are settings of which each of its files has one. They tell it from a kind with the same settings.
-	Needs []string
-
-	// New returns the server's settings, and a function that reads and checks them once --config is set. That
-	// returns all that is wrong, and may include nil. It writes nothing, and asks nobody.
-	New func(a *program.Session) (flags *pflag.FlagSet, check func() []error)
-}
-
-// Warning is a finding of a FileKind's check that does not make the file wrong.
+// Warning is a finding of dcann config check that does not make the file wrong.
 type Warning string
 
 func (w Warning) Error() string { return string(w) }
@@ -42,7 +31,7 @@ type Checked struct {
 }
 
 // Check checks a file for the kind of server that knows most of its settings. Of equal kinds it takes the first.
-func Check(a *program.Session, kinds []FileKind, path string) Checked {
+func Check(a *program.Session, kinds []Kind, path string) Checked {
 	result := Checked{File: path}
 	values, err := readFile(path)
 	if err != nil {
@@ -56,22 +45,19 @@ func Check(a *program.Session, kinds []FileKind, path string) Checked {
 		env = a.Env
 	}
 
-	var check func() []error
-	var settings *pflag.FlagSet
+	var s *Settings
 	best := math.MinInt
 	for _, kind := range kinds {
-		// The settings of this file must not reach the next file.
-		flags, own := kind.New(a.Aside(env))
-		_ = flags.Set("config", path) // any text is valid
-		if fit := fitOf(kind, flags, values); fit > best {
+		candidate := kind.NewSettings(a.Aside(env)) // the settings of this file must not reach the next file
+		if fit := fitOf(kind, candidate.Flags, values); fit > best {
 			best = fit
-			result.Server = kind.Name
-			check = own
-			settings = flags
+			s = candidate
 		}
 	}
+	result.Server = s.kind.Name
+	_ = s.Flags.Set("config", path) // any text is valid
 
-	for _, err := range append(check(), checkReadyFile(settings)) {
+	for _, err := range s.problems() {
 		if warning, ok := err.(Warning); ok {
 			result.Warnings = append(result.Warnings, string(warning))
 		} else if err != nil {
@@ -79,9 +65,39 @@ func Check(a *program.Session, kinds []FileKind, path string) Checked {
 		}
 	}
 	if len(result.Problems) == 0 {
-		result.Settings = inForce(settings, env, values)
+		result.Settings = inForce(s.Flags, env, values)
 	}
 	return result
+}
+
+// problems reads the settings and the files that they name, and returns all that is wrong. It may include nil. It writes
+// nothing, and asks nobody.
+func (s *Settings) problems() []error {
+	if err := s.read(); err != nil {
+		return []error{err}
+	}
+
+	_, logErr := s.Common.logHandler()
+	all := []error{s.loadSigner(), s.Role.Load(s), logErr, s.Backups.Check(),
+		checkCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
+	if err := s.checkReadyFile(); !errors.Is(err, os.ErrPermission) { // this user may have fewer rights than the server
+		all = append(all, err)
+	}
+	if s.kind.Organisation != "" {
+		all = append(all, s.Org.Registries.try(s.Session))
+	}
+	if s.kind.Backups {
+		all = append(all, s.Backups.Forecast(s.Organisation().Country()))
+	}
+
+	for _, warning := range s.Warnings {
+		all = append(all, Warning(warning))
+	}
+	all = append(all, s.forecastFirstStart())
+	if s.Forecast != nil {
+		all = append(all, s.Forecast(s)...)
+	}
+	return all
 }
 
 func sameFile(a, b string) bool {
@@ -90,10 +106,10 @@ func sameFile(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// fitOf rates how well a file fits a kind. What counts most is how many of the settings it has, and then FileKind.Needs.
+// fitOf rates how well a file fits a kind. What counts most is how many of the settings it has, and then Kind.Needs.
 // The last is whether it has a setting under the usual name, with the short variable: a file with "http" is rather a
 // node's than a resolver's.
-func fitOf(kind FileKind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
+func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {
 		case f == nil:
@@ -103,7 +119,12 @@ func fitOf(kind FileKind, flags *pflag.FlagSet, values map[string]fileValue) (fi
 			fit += 99
 		}
 	}
-	if kind.Needs != nil && !slices.ContainsFunc(kind.Needs, func(name string) bool { _, ok := values[name]; return ok }) {
+
+	needs := kind.Needs
+	if kind.Organisation != "" {
+		needs = []string{kind.Organisation}
+	}
+	if needs != nil && !slices.ContainsFunc(needs, func(name string) bool { _, ok := values[name]; return ok }) {
 		fit -= 50
 	}
 	return fit
@@ -118,15 +139,9 @@ func readFile(path string) (map[string]fileValue, error) {
 	return readConfig(f, path)
 }
 
-// CheckLog checks --log-level and --log-format.
-func (s *Flags) CheckLog() error {
-	_, err := s.Logger(new(LogQueue))
-	return err
-}
-
-// CheckCertificate checks the files of --tls-cert and --tls-key, if there are any. A server starts with a certificate
+// checkCertificate checks the files of --tls-cert and --tls-key, if there are any. A server starts with a certificate
 // that has expired, but no client accepts it.
-func CheckCertificate(cert, key string, now time.Time) error {
+func checkCertificate(cert, key string, now time.Time) error {
 	if cert == "" {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/server"
 )
 
 // Configure sets the flags that the command line did not set: first from the environment, then from the YAML
@@ -30,7 +31,7 @@ func Configure(a *program.Session, flags *pflag.FlagSet) error {
 	}
 
 	// The warnings below are the first lines of a server's log. Other commands read the same settings, and have no log.
-	if _, isServer := a.Stderr.(*LogQueue); isServer && err == nil {
+	if _, isServer := a.Stderr.(*server.LogQueue); isServer && err == nil {
 		a.LogsJSON = flags.Lookup("log-format").Value.String() == "json"
 	}
 	if saved != nil {

@@ -2,82 +2,21 @@ package settings
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/s3"
+	"github.com/dcann/dcann/internal/server"
 )
 
-// This file keeps a server that has lost its data from starting as a new one (DESIGN.md, "A first start").
+// This file keeps a server that has lost its data from starting as a new one (internal/server/DESIGN.md, "A first start").
 
-// identity is whom a server signs for.
-type identity struct{ name, keyFile string }
-
-// SignsAs names the key of a server that is no organisation's. Role.Load calls it.
-func (s *Settings) SignsAs(publicKey, keyFile string) { s.signsAs = identity{publicKey, keyFile} }
-
-// markers returns the possible paths of the file which records that the server has run: beside its key, and in systemd's
-// directory for it. The name has a hash of the organisation or the key, so that a marker stops no other server.
-func (s *Settings) markers() (paths []string) {
-	self := s.signsAs
-	if s.kind.Organisation != "" {
-		_, keyFile := s.org.key()
-		self = identity{s.org.id, keyFile}
-	}
-	if s.kind.Store == "" || self.name == "" {
-		return nil
-	}
-
-	name := fmt.Sprintf("started-%s-%.4x", s.kind.Name, sha256.Sum256([]byte(self.name)))
-	paths = []string{filepath.Join(filepath.Dir(self.keyFile), name)}
-	if dir, _, _ := strings.Cut(s.Session.Env["STATE_DIRECTORY"], ":"); dir != "" {
-		paths = append(paths, filepath.Join(dir, name))
-	}
-	return paths
-}
-
-// existingMarker returns the path of a marker that exists, or "".
-func (s *Settings) existingMarker() string {
-	for _, path := range s.markers() {
-		if _, err := os.Lstat(path); err == nil {
-			return path
-		}
-	}
-	return ""
-}
-
-// MarkStarted writes the marker of a server in a real country, once its data exists. The runtime does that for an organisation.
-func (env *Env) MarkStarted() {
-	if env.existingMarker() != "" {
-		return
-	}
-
-	var err error
-	text := "This " + env.kind.Name + " has run. While this file exists, it does not start again without its data.\n"
-	for _, path := range env.markers() {
-		if err = durable.Replace(path, []byte(text), 0o644); err == nil {
-			return
-		}
-	}
-	if err != nil { // as in a container
-		env.Log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)
-	}
-}
-
-// openRole opens a role, and marks the start of an organisation's server.
-func (env *Env) openRole(ctx context.Context, role Role) (*Parts, error) {
-	parts, err := role.Open(ctx, env)
-	_, opensLater := role.(*proved)
-	if err == nil && !opensLater && env.kind.Organisation != "" && !env.Organisation().Country().UserAssigned() {
-		env.MarkStarted()
-	}
-	return parts, err
+// SignsAs sets Settings.Marker. identity is the server's organisation, or else its public key.
+func (s *Settings) SignsAs(identity, keyFile string) {
+	s.Marker = server.NewMarker(s.kind.Name, identity, keyFile, s.Session.Env)
 }
 
 // SignOfPast says why a server with an empty store is not new, or returns "". Backups that cannot be listed are no sign.
@@ -89,7 +28,7 @@ func (s *Settings) SignOfPast(ctx context.Context) string {
 // signOfPast also returns how to remove the sign.
 func (s *Settings) signOfPast(ctx context.Context, backupDir string) (sign, remedy string) {
 	var signs, remedies []string
-	if path := s.existingMarker(); path != "" {
+	if path := s.Marker.Find(); path != "" {
 		signs = append(signs, path+" shows that it has run before")
 		remedies = append(remedies, "delete that file")
 	}
@@ -148,7 +87,7 @@ func (s *Settings) lacksStore() bool {
 }
 
 // forecastFirstStart returns the refusal that the next start would meet, as far as it can tell without asking a bucket.
-func (s *Settings) forecastFirstStart() []string {
+func (s *Settings) forecastFirstStart() error {
 	backupDir := s.Backups.Dir
 	if s3.IsURL(backupDir) {
 		backupDir = ""
@@ -157,7 +96,7 @@ func (s *Settings) forecastFirstStart() []string {
 		return nil
 	}
 	if err := s.checkFirstStart(context.Background(), backupDir); err != nil {
-		return []string{"the next start will be refused: " + err.Error()}
+		return Warning("the next start will be refused: " + err.Error())
 	}
 	return nil
 }

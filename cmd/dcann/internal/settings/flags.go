@@ -1,6 +1,8 @@
 package settings
 
 import (
+	"io"
+	"log/slog"
 	"net/netip"
 	"strings"
 
@@ -22,6 +24,25 @@ func (s *Flags) Add(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks of proxies trusted to set X-Forwarded-For, such as 10.0.0.0/8")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
+}
+
+// SetDefaultLog gives libraries their logger. Only a TestMain replaces it, so that servers can share a process.
+var SetDefaultLog = slog.SetDefault
+
+// logHandler returns the function that formats the log with the level and format that the flags name.
+func (s *Flags) logHandler() (func(io.Writer) slog.Handler, error) {
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
+		return nil, program.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
+	}
+	options := &slog.HandlerOptions{Level: level}
+	switch s.logFormat {
+	case "text":
+		return func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, options) }, nil
+	case "json":
+		return func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }, nil
+	}
+	return nil, program.Usagef("--log-format %q: expected text or json", s.logFormat)
 }
 
 // TrustedProxies returns the networks of --trusted-proxies. The error is a usage error.

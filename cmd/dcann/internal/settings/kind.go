@@ -3,23 +3,14 @@ package settings
 import (
 	"cmp"
 	"context"
-	"log/slog"
-	"net/http"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/resolver/telemetry"
+	"github.com/dcann/dcann/internal/server"
 )
 
 // Kind is a kind of server.
@@ -27,7 +18,10 @@ type Kind struct {
 	Name  string // in messages, in the names of its variables, and for dcann config check --server
 	Title string // the description of its unit; default: "DCANN, " and Name
 	Words string // the command that runs it, without "dcann"; default: Name
-	New   func() Role
+
+	// One of these is set.
+	New           func() Role
+	NewStandalone func() Standalone
 
 	// Organisation is the name of the setting with the organisation's identifier. It is empty for other servers.
 	Organisation string
@@ -37,8 +31,8 @@ type Kind struct {
 	Grace  time.Duration // the default of --shutdown-grace
 	Quiet  bool          // only logs and followers call, so it takes few connections
 
-	// Ballast is how many bytes of garbage it may make between two collections, beyond Go's own choice.
-	Ballast int
+	Ballast      int  // see server.Process
+	WaitsForDisk bool // see server.Process
 
 	// Needs are settings of which each of its files has one. They tell it from a kind with the same settings.
 	Needs []string
@@ -48,7 +42,7 @@ type Kind struct {
 	Short func(setting string) bool
 
 	LogAsOutput bool          // --output is the default of --log-format
-	Watchdog    time.Duration // if set, the server reports to systemd, which restarts it after so long without Parts.Alive
+	Watchdog    time.Duration // if set, its unit waits for its start, and restarts it after so long without a sign of life
 	Secrets     bool          // its unit reads variables from a file beside the configuration
 	Backups     bool          // it has the settings of backups
 
@@ -58,80 +52,33 @@ type Kind struct {
 	AcceptsLoss bool
 }
 
-// Role is the part of a server that is its own. Its methods are called in their order.
-type Role interface {
+// Reader reads the settings that are a server's own. Its methods are called in their order.
+type Reader interface {
 	// Add adds its flags to Settings.Flags.
 	Add(*Settings)
 	// Check checks its settings. It opens no file.
 	Check(*Settings) error
 	// Load reads the files that its settings name. It writes nothing, and asks nobody.
 	Load(*Settings) error
+}
+
+// Role is the part of a server.HTTP that is its own.
+type Role interface {
+	Reader
 	// Open opens its data. The directory is locked, and the listener is bound. The context ends when the server stops.
-	Open(context.Context, *Env) (*Parts, error)
+	Open(context.Context, *Env) (*server.Parts, error)
 }
 
-// Writer is a Role that writes outside its data directory.
-type Writer interface {
-	// Writes returns the directories that its unit must let it write to.
-	Writes(*Settings) []string
-}
-
-// Warner is a Role whose settings can be valid, but unsafe.
-type Warner interface {
-	// Warnings returns the lines for /readyz and dcann config check.
-	Warnings(*Settings) []string
-}
-
-// Forecaster is a Role whose Open can refuse its settings, depending on data that dcann config check does not open.
-type Forecaster interface {
-	// Forecast returns a warning for each likely refusal. Only dcann config check calls it.
-	Forecast(*Settings) []string
+// Standalone is a server with its own listeners, as a node is. It adds all its flags itself, and its Check fills the Settings.
+type Standalone interface {
+	Reader
+	Open(context.Context, *Settings, *server.Process) (server.Server, error)
 }
 
 // Env is what a Role gets when it is opened.
 type Env struct {
 	*Settings
-	Log      *slog.Logger
-	Metrics  prometheus.Registerer
-	Listener *service.Service
-	Drain    service.Drain         // begins at the signal to stop; the role's contexts end after it
-	Checks   func() readiness.List // the server's whole list; valid once Open has returned
-
-	// Only the server of an organisation has these. The signer has a key id if the setting names one, or under Proved.
-	Signer     grant.Signer
-	Registries *Registries        // see OpenRegistries
-	Resolver   *resolver.Resolver // only under Proved; it keeps passports in memory
-
-	resolving resolver.Options            // of Resolver
-	traffic   *telemetry.TransportMetrics // of Resolver, and of those from NewOutageResolver
-}
-
-// Parts are an open Role. A server that listens needs Public. All else may be nil.
-type Parts struct {
-	Public http.Handler // it bounds what it reads of a request
-	Admin  http.Handler // for the operator's socket: see package adminrpc
-
-	// Run works until its context is done. If it returns earlier, the server stops.
-	Run func(context.Context) error
-	// Close is called when Run and all handlers have returned.
-	Close func() error
-
-	// Checks returns the role's own checks. It must not block.
-	Checks func() readiness.List
-	// FaultLevel is the level of a damaged cache, and of an ssh-agent that does not sign. Default: Fail.
-	FaultLevel readiness.Level
-	// Alive returns an error if the server hangs: see Kind.Watchdog.
-	Alive func() error
-	// Describe adds to the ready file, and to the log line "ready".
-	Describe func(*Readiness)
-
-	// Front wraps all routes of the public address, including the runtime's.
-	Front func(http.Handler) http.Handler
-	// ProbesAt returns the path, with a closing slash, below which the public address has livez and readyz. Default: /.
-	ProbesAt func() string
-	// OwnProbes is set if Public answers /livez, /readyz and /metrics itself. The common metrics are added to it.
-	// Public must then answer /readyz from Env.Checks, and set Cache-Control on all its answers.
-	OwnProbes prometheus.Registerer
+	*server.HTTP
 }
 
 // SettingsHelp ends the help of the command that runs the server.
@@ -147,22 +94,75 @@ func (s *Settings) SettingsHelp() string {
 
 // Serve completes the settings, and runs the server until ctx ends.
 func (s *Settings) Serve(ctx context.Context, args []string) error {
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP) // never undone: SIGHUP must not end a server that is stopping either
-	lines := QueueLog(s.Session)
+	a := s.Session
+	lines := server.NewLogQueue(a.Stderr)
+	a.Stderr = lines
+	a.AtEnd = lines.End
 	s.Args = args
-	s.Service.Reload = hangups
 	if err := s.read(); err != nil {
-		s.Session.LogsJSON = false // a mistake in the settings is text, as in dcann config check
+		a.LogsJSON = false // a mistake in the settings is text, as in dcann config check
+		return err
+	}
+	format, err := s.Common.logHandler()
+	if err := cmp.Or(err, s.checkReadyFile()); err != nil {
 		return err
 	}
 
-	log, err := s.common.Logger(lines)
-	if err != nil {
-		return err
+	k := s.kind
+	p := &server.Process{Name: k.Name, Version: a.Version, Env: a.Env, Log: lines.Logger(format), ReadyFile: s.ReadyFile,
+		Delay: s.Delay, Grace: s.Service.Grace, Ballast: k.Ballast, WaitsForDisk: k.WaitsForDisk,
+		Watched: k.Watchdog > 0, ReportsEarly: k.Organisation != ""}
+	p.OnReady = func(ready server.Addresses) {
+		a.WarnOfIdlePassphrase()
+		if ready.Wallet != "" {
+			a.Say("the wallet is at %s", ready.Wallet)
+		}
 	}
-	SetDefaultLog(log) // some libraries use it, and would block on stderr
-	return program.ConfigError(s.run(ctx, log))
+	p.Exit = func() {
+		lines.End()
+		os.Exit(program.ExitUnavailable)
+	}
+	SetDefaultLog(p.Log) // some libraries use it, and would block on stderr
+	return program.ConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
+}
+
+// checkReadyFile refuses a path that has another kind of file. The root has not seen a setting from a file or a variable.
+func (s *Settings) checkReadyFile() error {
+	if err := program.ReadyFile.Check(s.ReadyFile); err != nil {
+		return program.Usagef("--ready-file: %w", err)
+	}
+	return nil
+}
+
+// open opens the server. It first does what can fail before anything is written.
+func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
+	s.Session.Keyring().SetUnattended()
+	if err := s.Role.Load(s); err != nil {
+		return nil, err
+	}
+	if err := s.loadSigner(); err != nil {
+		return nil, err
+	}
+	if own, ok := s.Role.(Standalone); ok {
+		return own.Open(ctx, s, p)
+	}
+	if !s.kind.AcceptsLoss && s.lacksStore() {
+		if err := s.CheckFirstStart(ctx); err != nil {
+			return nil, err
+		}
+	}
+
+	return server.OpenHTTP(ctx, p, s.Service, func(ctx context.Context, h *server.HTTP) (*server.Parts, error) {
+		parts, err := s.Role.(Role).Open(ctx, &Env{s, h})
+		if err != nil {
+			return nil, err
+		}
+		own := parts.Checks
+		network := s.Session.Network().Warnings()
+		parts.Checks = func() readiness.List { return append(own(), readiness.Warn.Texts("ca", network()...)) }
+		parts.AgentKeys = s.Session.Keyring().AgentKeys()
+		return parts, nil
+	})
 }
 
 // Unit describes the unit of a server with this file. The path is absolute.
@@ -173,20 +173,22 @@ func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
 		return Unit{}, err
 	}
 
-	u := Unit{Description: cmp.Or(k.Title, "DCANN, "+k.Name), Watchdog: k.Watchdog, Grace: s.delay + s.Service.Grace,
-		Remembers: k.Store != "",
-		Needs:     Needs{Data: s.Service.Data, Reads: Reads(s.Flags), Addresses: []string{s.Service.HTTP, s.org.monitor}}}
+	u := s.Unit
+	u.Description = cmp.Or(u.Description, k.Title, "DCANN, "+k.Name)
+	u.Watchdog = k.Watchdog
+	u.Grace = s.Delay + s.Service.Grace
+	u.Remembers = k.Store != ""
+	u.Data = s.Service.Data
+	u.Reads = append([]string{file}, Reads(s.Flags)...)
+	u.Addresses = append(u.Addresses, s.Service.HTTP, s.Org.Monitor)
 	if k.Secrets {
 		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"
 	}
-	if socket := s.socket(); socket != "" {
-		u.Writes = append(u.Writes, filepath.Dir(socket))
+	if socket := s.SocketPath(); socket != "" {
+		u.Writes = append([]string{filepath.Dir(socket)}, u.Writes...)
 	}
-	if role, ok := s.Role.(Writer); ok {
-		u.Writes = append(u.Writes, role.Writes(s)...)
-	}
-	if s.readyFile != "" {
-		u.Writes = append(u.Writes, filepath.Dir(s.readyFile))
+	if s.ReadyFile != "" {
+		u.Writes = append(u.Writes, filepath.Dir(s.ReadyFile))
 	}
 	return u, nil
 }

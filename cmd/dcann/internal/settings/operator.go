@@ -17,15 +17,15 @@ func (s *Settings) Operator() (*Operator, error) {
 		return nil, err
 	}
 	switch err := s.checkSocket(); {
-	case s.org.admin == "" && s.Service.Data == "":
+	case s.Org.admin == "" && s.Service.Data == "":
 		return nil, program.Usagef("cannot tell which server to contact: give the --config, "+
 			"--data or --admin that the %s was started with", s.kind.Name)
 	case err != nil:
 		return nil, err
-	case s.socket() == "":
+	case s.SocketPath() == "":
 		return nil, program.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
 	}
 
-	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.socket(), Retry: s.Session.Retry, Silence: s.Session.Timeout}
+	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.SocketPath(), Retry: s.Session.Retry, Silence: s.Session.Timeout}
 	return &Operator{client, s.Backups}, nil
 }

@@ -3,12 +3,10 @@ package settings
 import (
 	"cmp"
 	"net"
-	"net/http"
 	"path/filepath"
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
@@ -17,33 +15,33 @@ import (
 
 const socketFile = "admin.sock"
 
-// pathDomain is the file with which a domain confirms its organisations (FORMAT.md).
-const pathDomain = "/.well-known/dcann-organisation"
+// Organisation has the settings that only the server of an organisation has.
+type Organisation struct {
+	Setting          string // Kind.Organisation
+	Contact, Monitor string
+	Registries       RegistrySettings
+	Signer           grant.Signer // valid once the files are read; it has a key id if the setting names one
 
-// organisation has the settings that only the server of an organisation has.
-type organisation struct {
-	id, signKey    string
-	contact        string
-	admin, monitor string
-	registries     registrySettings
+	id, signKey, admin string
 }
 
-func (o *organisation) add(s *Settings) {
+func (o *Organisation) add(s *Settings) {
 	f := s.Flags
+	o.Setting = s.kind.Organisation
 	AddPassphrase(f)
-	o.registries.add(f)
+	o.Registries.add(f)
 	f.StringVar(&o.id, s.kind.Organisation, "", "identifier of the organisation that runs the "+s.kind.Name)
 	f.StringVar(&o.signKey, "sign-key", "", "[ID=]FILE: a signing key listed in the organisation's record")
-	f.StringVar(&o.contact, "contact", "", "public e-mail address for the registry operator's questions about your accreditation")
+	f.StringVar(&o.Contact, "contact", "", "public e-mail address for the registry operator's questions about your accreditation")
 	f.StringVar(&o.admin, "admin", "", "admin socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
-	f.StringVar(&o.monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
+	f.StringVar(&o.Monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
 	f.BoolVar(&s.Service.LimitLoopback, "limit-loopback", false, "apply the per-address rate limits to loopback clients too")
 	Annotate(f, IsSocket, "admin")
 	Annotate(f, IsKey, "sign-key")
 }
 
 // check opens no file. The error is a usage error.
-func (o *organisation) check(s *Settings) error {
+func (o *Organisation) check(s *Settings) error {
 	if err := s.Require(s.kind.Organisation, "sign-key"); err != nil {
 		return err
 	}
@@ -52,66 +50,61 @@ func (o *organisation) check(s *Settings) error {
 		return program.Usagef("--%s: %v", s.kind.Organisation, err)
 	}
 	o.id = string(id)
-	if _, _, err := net.SplitHostPort(o.monitor); o.monitor != "" && err != nil {
-		return program.Usagef("the setting 'monitor' is %q: expected host:port", o.monitor)
+	_, keyFile := o.key()
+	s.SignsAs(o.id, keyFile)
+	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
+		return program.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}
-	return cmp.Or(s.checkSocket(), o.registries.check())
+	return cmp.Or(s.checkSocket(), o.Registries.check())
 }
 
 // Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.
-func (s *Settings) Organisation() registry.ID { return registry.ID(s.org.id) }
+func (s *Settings) Organisation() registry.ID { return registry.ID(s.Org.id) }
 
 // key splits the setting sign-key. The id is empty unless it names one.
-func (o *organisation) key() (id, file string) {
+func (o *Organisation) key() (id, file string) {
 	if id, file, named := strings.Cut(o.signKey, "="); named {
 		return id, file
 	}
 	return "", o.signKey
 }
 
-// signer reads the key.
-func (o *organisation) signer(a *program.Session) (grant.Signer, error) {
-	id, file := o.key()
-	key, err := a.Keyring().ReadKey(file)
-	if err != nil {
-		return grant.Signer{}, program.Usagef("--sign-key: %w", err)
+// loadSigner sets Org.Signer, if the server is an organisation's.
+func (s *Settings) loadSigner() error {
+	if s.kind.Organisation == "" {
+		return nil
 	}
-	return grant.Signer{ID: registry.ID(o.id), KeyID: id, Key: key}, nil
+	id, file := s.Org.key()
+	key, err := s.Session.Keyring().ReadKey(file)
+	if err != nil {
+		return program.Usagef("--sign-key: %w", err)
+	}
+	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id, Key: key}
+	return nil
 }
 
-// confirmDomain answers at pathDomain. It does so while the server is not ready too: accreditation needs the file.
-func (o *organisation) confirmDomain(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == pathDomain && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-			Text(w, http.StatusOK, o.id+render.After("\ncontact: ", o.contact))
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// socket returns the path of the operator's socket, or "" if there is none.
-func (s *Settings) socket() string {
+// SocketPath returns the path of the operator's socket, or "" if there is none.
+func (s *Settings) SocketPath() string {
 	switch {
-	case s.kind.Organisation == "" || s.org.admin == service.AdminOff:
+	case s.kind.Organisation == "" || s.Org.admin == service.AdminOff:
 		return ""
-	case s.org.admin == "":
+	case s.Org.admin == "":
 		return filepath.Join(s.Service.Data, socketFile)
 	}
-	return strings.TrimPrefix(s.org.admin, "unix:")
+	return strings.TrimPrefix(s.Org.admin, "unix:")
 }
 
 // checkSocket returns a usage error if there can be no such socket.
 func (s *Settings) checkSocket() error {
-	admin := s.org.admin
+	admin := s.Org.admin
 	path, unix := strings.CutPrefix(admin, "unix:")
 	namesSocket := unix && path != ""
 	switch {
 	case admin != "" && admin != service.AdminOff && !namesSocket:
 		return program.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
-	case len(s.socket()) > service.MaxSocketPath:
+	case len(s.SocketPath()) > service.MaxSocketPath:
 		return program.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
-			s.socket(), service.MaxSocketPath)
+			s.SocketPath(), service.MaxSocketPath)
 	}
 	return nil
 }

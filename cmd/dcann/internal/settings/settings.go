@@ -8,51 +8,65 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 )
 
-// Settings are the flags of a server: the runtime's and its role's.
+// Settings are the flags of a server: the common ones and its role's.
 type Settings struct {
 	Session *program.Session
 	Flags   *pflag.FlagSet
 	Args    []string // of the command line
-	Role    Role
+	Role    Reader   // a Role or a Standalone
 
 	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
 	Service service.Config
 
-	Backups BackupSettings // zero without Kind.Backups
+	Common    Flags
+	Backups   BackupSettings // zero without Kind.Backups
+	Org       Organisation   // zero without Kind.Organisation
+	ReadyFile string
+	Delay     time.Duration // of --shutdown-delay
 
-	kind      Kind
-	common    Flags
-	org       organisation // zero without Kind.Organisation
-	signsAs   identity
-	readyFile string
-	delay     time.Duration // of --shutdown-delay
+	// The role may set these.
+	Marker   server.Marker // see SignsAs
+	Unit     Unit          // what its unit needs beyond the common settings, such as directories to write to; Check sets it
+	Warnings []string      // for dcann config check, about settings that are valid but unsafe
+	// Forecast returns what the next start would refuse, or a Warning of it. Only dcann config check calls it.
+	Forecast func(*Settings) []error
+
+	kind Kind
 }
 
 // NewSettings returns the flags of a server, with their defaults.
 func (k Kind) NewSettings(a *program.Session) *Settings {
-	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), Role: k.New(), kind: k}
+	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), kind: k}
+	if k.NewStandalone != nil {
+		s.Role = k.NewStandalone()
+		s.Role.Add(s)
+		return s
+	}
+
+	s.Role = k.New()
 	f := s.Flags
 	c := &s.Service
 	address, alias := k.addressNames()
 
-	s.common.Add(f)
+	s.Common.Add(f)
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
 	f.StringVar(&c.HTTP, address, k.HTTP, "listen address, host:port; port 0 picks a free port")
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate for HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM private key for --tls-cert")
-	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to keep serving at shutdown while /readyz fails, for load balancers")
+	f.DurationVar(&s.Delay, "shutdown-delay", 0, "how long to keep serving at shutdown while /readyz fails, for load balancers")
 	program.AllowNever(f, "0s", "shutdown-delay")
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long to wait for in-flight requests at shutdown")
-	f.StringVar(&s.readyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
+	f.StringVar(&s.ReadyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
 	program.ReadyFile.Declare(f, "ready-file")
 	Annotate(f, IsPath, "data", "tls-cert", "tls-key", "ready-file")
 
 	c.Public = !k.Quiet
 	if k.Organisation != "" {
-		s.org.add(s)
+		s.Org.add(s)
 	}
 	if k.Backups {
 		s.Backups.Add(f)
@@ -130,9 +144,12 @@ func (s *Settings) read() (err error) {
 	if err := s.Configure(); err != nil {
 		return err
 	}
+	if k.NewStandalone != nil {
+		return s.Role.Check(s)
+	}
 
 	if k.Organisation != "" {
-		if err := s.org.check(s); err != nil {
+		if err := s.Org.check(s); err != nil {
 			return err
 		}
 	}
@@ -140,11 +157,11 @@ func (s *Settings) read() (err error) {
 	if address, _ := k.addressNames(); k.HTTP != "" {
 		required = append(required, address)
 	}
-	if s.Service.TrustedProxies, err = s.common.TrustedProxies(); err != nil {
+	if s.Service.TrustedProxies, err = s.Common.TrustedProxies(); err != nil {
 		return err
 	}
 	err = cmp.Or(s.Require(required...), program.ConfigError(s.Service.Validate()),
-		Between("shutdown-delay", s.delay, 0, time.Hour), Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
+		Between("shutdown-delay", s.Delay, 0, time.Hour), Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
 	if err != nil {
 		return err
 	}
@@ -161,7 +178,7 @@ const IsAddress = "dcann_address"
 // addresses returns the settings that say where the server listens.
 func (s *Settings) addresses() []service.Address {
 	public, _ := s.kind.addressNames()
-	all := []service.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.org.monitor}}
+	all := []service.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}
 	s.Flags.VisitAll(func(f *pflag.Flag) {
 		if _, listens := f.Annotations[IsAddress]; listens {
 			all = append(all, service.Address{Setting: f.Name, Value: f.Value.String()})

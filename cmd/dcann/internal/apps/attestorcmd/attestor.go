@@ -18,6 +18,8 @@ import (
 
 	"github.com/dcann/dcann/apps/attestor"
 	"github.com/dcann/dcann/apps/attestor/attest"
+	"github.com/dcann/dcann/apps/orgserver"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -26,6 +28,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -33,7 +36,7 @@ import (
 
 // Kind is the server.
 var Kind = settings.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
-	Store: accountsFile, New: func() settings.Role { return settings.Proved(new(role)) }}
+	Store: accountsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -233,7 +236,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	return u, nil
 }
 
-func (r *role) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
+func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, error) {
 	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -273,7 +276,7 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*settings.Parts, er
 		return links, err
 	}))
 
-	return &settings.Parts{Public: handler, Admin: admin, Run: settings.Runs(handler.Run), Close: c.Accounts.Close,
+	return &orgserver.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.List {
 			return readiness.List{
 				readiness.Fail.Check("attesting", handler.NotReady()),

@@ -16,13 +16,16 @@ import (
 
 	"github.com/dcann/dcann/apps/coalition"
 	"github.com/dcann/dcann/apps/coalition/compare"
+	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -33,7 +36,7 @@ import (
 
 // Kind is the server.
 var Kind = settings.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
-	Store: rowsFile, New: func() settings.Role { return settings.Proved(new(role)) }}
+	Store: rowsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
@@ -129,7 +132,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 	return prefix + strings.TrimPrefix(name, prefix), err
 }
 
-func (r *role) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
+func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, error) {
 	transport, err := env.Session.Network().Transport()
 	if !r.private { // package company adds localhost, where both parties are of test countries
 		transport, err = env.Session.Network().GuardedTransport()
@@ -168,7 +171,7 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*settings.Parts, er
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))
 
-	return &settings.Parts{Public: c.Handler(), Admin: admin, Run: settings.Runs(c.Run),
+	return &orgserver.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
 		Checks: func() readiness.List { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()
@@ -191,7 +194,7 @@ func checks(s coalition.Status) readiness.List {
 }
 
 // providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
-func providers(ctx context.Context, r *settings.Registries) (all []registry.ID, failed error) {
+func providers(ctx context.Context, r *orgserver.Registries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		listed, err := providersIn(ctx, r, country)
 		for _, entry := range listed {
@@ -202,7 +205,7 @@ func providers(ctx context.Context, r *settings.Registries) (all []registry.ID, 
 	return all, failed
 }
 
-func providersIn(ctx context.Context, r *settings.Registries, country registry.Country) ([]client.DirectoryEntry, error) {
+func providersIn(ctx context.Context, r *orgserver.Registries, country registry.Country) ([]client.DirectoryEntry, error) {
 	home, err := r.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err

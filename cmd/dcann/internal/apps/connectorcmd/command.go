@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -15,7 +16,7 @@ import (
 
 // Kind is the server.
 var Kind = settings.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
-	Secrets: true, Backups: true, Store: rowsFile, New: func() settings.Role { return settings.Proved(new(role)) }}
+	Secrets: true, Backups: true, Store: rowsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
 
 // NewCommand returns dcann connector.
 func NewCommand(a *program.Session) *cobra.Command {

@@ -3,7 +3,6 @@ package connectorcmd
 import (
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,27 +11,29 @@ import (
 
 	"github.com/dcann/dcann/apps/connector"
 	"github.com/dcann/dcann/apps/connector/login"
+	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/apps/storage/postgres"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
-	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 )
 
 const rowsFile = "connector.db"
 
-func (r *role) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, err error) {
+func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, err error) {
 	settings.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
-		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}}
+		Clients: env.Clients}
 	config.Vaults, err = env.Session.Network().GuardedTransport()
 	if r.private {
 		config.Vaults, err = env.Session.Network().Transport()
@@ -74,9 +75,10 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, 
 	admin.Handle("POST "+pathBackupName, adminrpc.Handle(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
-	return &settings.Parts{Public: check.guard(c.Public), Admin: admin,
+	api := env.Drain.Handler(service.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
+	return &orgserver.Parts{Public: check.guard(c.Public), Admin: admin,
 		Checks: func() readiness.List { return append(c.Checks(), readiness.Fail.Check("rollback", check.err())) },
-		Describe: func(ready *settings.Readiness) {
+		Describe: func(ready *server.Addresses) {
 			ready.Issuer = config.URL
 			ready.API = "http://" + listener.Addr().String()
 		},
@@ -86,7 +88,9 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, 
 				c.Run(ctx)
 				return nil
 			})
-			all.Go(func() error { return serveAPI(ctx, env, listener, countRequests(env.Metrics, check.guard(c.API))) })
+			all.Go(func() error {
+				return service.ServeUntil(ctx, service.HTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
+			})
 			return all.Wait()
 		},
 		Close: func() error {
@@ -95,28 +99,6 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, 
 			config.ReadResolver.Close()
 			return config.Rows.Close()
 		}}, nil
-}
-
-// serveAPI answers until ctx ends. Requests under way then get the server's grace.
-func serveAPI(ctx context.Context, env *settings.Env, l net.Listener, api http.Handler) error {
-	var running service.Handlers
-	defer running.End()
-	api = env.Drain.Handler(service.NoStoreByDefault(api))
-	s := service.HTTPServer(running.Guard(api), env.Log)
-	defer s.Close()
-
-	failed := make(chan error, 1)
-	go func() { failed <- service.Serve(s, l) }()
-	select {
-	case err := <-failed:
-		return err
-	case <-ctx.Done():
-	}
-
-	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), env.Service.Grace)
-	defer cancel()
-	_ = s.Shutdown(grace) // Close cuts off the rest
-	return <-failed
 }
 
 // openRows opens the store. The caller has locked data. No message shows the URL, which may hold a password.

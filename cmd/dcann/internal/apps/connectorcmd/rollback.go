@@ -9,22 +9,24 @@ import (
 
 	"github.com/dcann/dcann/apps/connector"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/server"
 )
 
 // rollbackCheck holds a connector whose store is older than its own backups. Such a store may have deleted customers, and login
 // keys that were replaced after a leak.
 type rollbackCheck struct {
-	env  *settings.Env
+	env  *orgrole.Env
 	rows storage.Rows
 	runs *lastbackup.Runs
 	held atomic.Pointer[error]
 }
 
 // newRollbackCheck compares the store with backup-dir.
-func (r *role) newRollbackCheck(ctx context.Context, env *settings.Env, rows storage.Rows, last *lastbackup.Record) *rollbackCheck {
+func (r *role) newRollbackCheck(ctx context.Context, env *orgrole.Env, rows storage.Rows, last *lastbackup.Record) *rollbackCheck {
 	c := &rollbackCheck{env: env, rows: rows, runs: lastbackup.OpenRuns(env.Service.Data)}
 
 	lastRun := c.runs.Last().To
@@ -90,7 +92,7 @@ func (c *rollbackCheck) err() error {
 func (c *rollbackCheck) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.err() != nil {
-			settings.Text(w, http.StatusServiceUnavailable, "this connector may have lost data, and waits for its operator")
+			server.Text(w, http.StatusServiceUnavailable, "this connector may have lost data, and waits for its operator")
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -109,8 +111,8 @@ func (c *rollbackCheck) serveName(r *http.Request) (struct{}, error) {
 	return struct{}{}, nil
 }
 
-// Forecast looks for a later backup without opening the store, which a running connector has locked.
-func (r *role) Forecast(s *settings.Settings) []string {
+// forecast looks for a later backup without opening the store, which a running connector has locked.
+func (r *role) forecast(s *settings.Settings) []error {
 	var names []string
 	if r.store == "" { // a shared store may be further than this connector has seen
 		names = backups.ListLocalNames(s.BackupEnv(), s.Backups.Dir)
@@ -120,5 +122,5 @@ func (r *role) Forecast(s *settings.Settings) []string {
 	if !found || !later.Time.After(r.acceptLoss) {
 		return nil
 	}
-	return []string{settings.WillHold + errBehind(later).Error()}
+	return []error{settings.Warning(settings.WillHold + errBehind(later).Error())}
 }

@@ -8,10 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
@@ -37,7 +39,8 @@ func TestSharedStoreIsComparedOnlyAfterUpgradedConnectorBacksUp(t *testing.T) {
 				dir := t.TempDir()
 				start := func(data string) *rollbackCheck {
 					time.Sleep(time.Minute)
-					env := &settings.Env{Settings: Kind.NewSettings(&program.Session{Now: time.Now}), Log: slog.New(slog.DiscardHandler)}
+					env := &orgrole.Env{Settings: Kind.NewSettings(&program.Session{Now: time.Now})}
+					env.Server = &orgserver.Server{HTTP: &server.HTTP{Process: &server.Process{Log: slog.New(slog.DiscardHandler)}}}
 					env.Service.Data, env.Backups.Dir = data, dir
 					return (&role{store: row.store}).newRollbackCheck(t.Context(), env, rows, lastbackup.Open(data))
 				}

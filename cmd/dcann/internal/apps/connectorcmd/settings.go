@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/apps/connector/login"
 	"github.com/dcann/dcann/apps/connector/news"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/input"
@@ -36,11 +37,12 @@ type role struct {
 	defaults, scopes, applications, wallets, offers settings.Tree
 }
 
-func roleOf(s *settings.Settings) *role { return settings.Unwrap(s.Role).(*role) }
+func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) }
 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	c := &r.settings
+	s.Forecast = r.forecast
 	f.StringVar(&c.URL, "url", "",
 		"issuer `URL`, where browsers reach --http on your accredited domain; may include a path")
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -107,7 +108,7 @@ func (n *process) wait(ctx context.Context) error {
 			return err
 		}
 
-		var r program.Readiness
+		var r server.Addresses
 		if err := wire.Decode(text, &r); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups"
@@ -38,7 +39,7 @@ type backupServer struct {
 }
 
 // newBackupServer also registers the metrics of backups.
-func (r *role) newBackupServer(ctx context.Context, env *settings.Env, g *gate.Gate) *backupServer {
+func (r *role) newBackupServer(ctx context.Context, env *orgrole.Env, g *gate.Gate) *backupServer {
 	b := &backupServer{gate: g, provider: env.Signer.ID, hasFiles: r.stores.upstream == "",
 		path: r.revocationsPath(env.Settings), runs: lastbackup.OpenRuns(env.Service.Data),
 		origin: originBeside(r.revocationsPath(env.Settings)), log: env.Log,
@@ -103,7 +104,7 @@ func (b *backupServer) serveCompare(r *http.Request, _ call, w http.ResponseWrit
 }
 
 // forecastHold is compare for a gate whose store is not open.
-func (r *role) forecastHold(s *settings.Settings) []string {
+func (r *role) forecastHold(s *settings.Settings) []error {
 	journal, err := os.Open(r.revocationsPath(s))
 	if err != nil {
 		return nil
@@ -117,7 +118,7 @@ func (r *role) forecastHold(s *settings.Settings) []string {
 	if wasRestored || !r.acceptLoss.at.IsZero() || backups.LaterPiece(names, journal, origin, runs) == "" {
 		return nil
 	}
-	return []string{settings.WillHold + behindCopies}
+	return []error{settings.Warning(settings.WillHold + behindCopies)}
 }
 
 // serveBackup sends a backup, and says which store it is of.

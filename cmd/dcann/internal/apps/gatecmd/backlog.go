@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/server"
 )
 
 var (
@@ -49,7 +49,7 @@ func (c *backlogCollector) Collect(to chan<- prometheus.Metric) {
 	backlog := read.Val.(gate.Backlog)
 	to <- prometheus.MustNewConstMetric(erasuresDesc, prometheus.GaugeValue, float64(backlog.Erasures))
 	for _, p := range backlog.Passes {
-		to <- prometheus.MustNewConstMetric(runningDesc, prometheus.GaugeValue, settings.OneIf(p.Running), p.Name)
+		to <- prometheus.MustNewConstMetric(runningDesc, prometheus.GaugeValue, server.OneIf(p.Running), p.Name)
 		to <- prometheus.MustNewConstMetric(itemsDesc, prometheus.GaugeValue, float64(p.Items), p.Name)
 	}
 }

@@ -41,19 +41,19 @@ func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// Forecast looks for a lost journal without opening the store, which a running gate has locked. So it cannot tell a store that has
+// forecast looks for a lost journal without opening the store, which a running gate has locked. So it cannot tell a store that has
 // run from one that was just restored.
-func (r *role) Forecast(s *settings.Settings) []string {
+func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)
 	}
-	return []string{"the revocation journal " + r.revocationsPath(s) + " does not exist, so the gate will refuse to start " +
+	return []error{settings.Warning("the revocation journal " + r.revocationsPath(s) + " does not exist, so the gate will refuse to start " +
 		"unless its store was just restored: mount the journal's disk, or correct the setting revocations. " +
-		"If the journal is lost, start once with the --accept-loss that the gate's error gives"}
+		"If the journal is lost, start once with the --accept-loss that the gate's error gives")}
 }
 
-// Warnings tells the provider of an existing gate to move its journal.
-func (r *role) Warnings(s *settings.Settings) []string {
+// warnings tells the provider of an existing gate to move its journal.
+func (r *role) warnings(s *settings.Settings) []string {
 	if !r.journalIsBesideStore(s) {
 		return nil
 	}

@@ -16,8 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -49,7 +50,7 @@ type health struct {
 	at       time.Time
 }
 
-func newMonitor(env *settings.Env) *monitor {
+func newMonitor(env *orgrole.Env) *monitor {
 	m := &monitor{
 		dirs: []string{env.Service.Data, filepath.Join(env.Service.Data, filesDir), env.Registries.CacheDir()},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_gate_requests_total",
@@ -64,7 +65,7 @@ func newMonitor(env *settings.Env) *monitor {
 		env.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
 	env.Metrics.MustRegister(m.requests, m.seconds, inodeCollector(func() inodes { return m.health.Load().inodes }))
-	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 { return settings.OneIf(env.Checks().Err() == nil) })
+	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 { return server.OneIf(env.Checks().Err() == nil) })
 	gauge("dcann_gate_warnings", "Warnings that /readyz gives.", func() float64 { return float64(len(env.Checks().Warnings())) })
 	if cert := env.Listener.Certificate(); cert != nil {
 		gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
@@ -76,7 +77,7 @@ func newMonitor(env *settings.Env) *monitor {
 func rotationGauge(g *gate.Gate) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_gate_rotation_keys_changed",
 		Help: "1 for 72 hours after a change of the provider's rotation keys."},
-		func() float64 { return settings.OneIf(g.RotationKeysChanged()) })
+		func() float64 { return server.OneIf(g.RotationKeysChanged()) })
 }
 
 // count implements gate.Config.OnAnswer.

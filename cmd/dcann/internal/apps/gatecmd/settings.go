@@ -41,6 +41,7 @@ func (r *role) Add(s *settings.Settings) {
 	r.stores.add(f)
 	r.addLimits(f)
 	r.follow.Add(f)
+	s.Forecast = r.forecast
 	f.DurationVar(&r.outage, "outage", gate.DefaultOutage,
 		"how long grants keep allowing reads while a country is unreachable: 5m to 12h")
 	f.StringVar(&r.revocations, "revocations", "",
@@ -118,6 +119,7 @@ func (r *role) Check(s *settings.Settings) error {
 	if r.scrubEvery < 24*time.Hour {
 		return program.Usagef("--scrub-files-every is %s: expected at least 24h", r.scrubEvery)
 	}
+	s.Unit.Writes = []string{filepath.Dir(r.revocationsPath(s))}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), settings.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }
 
@@ -138,9 +140,6 @@ func checkLimits(flags *pflag.FlagSet) (err error) {
 
 // Load leaves out the database and the bucket, which cannot be opened without a write or a connection.
 func (r *role) Load(s *settings.Settings) error {
+	s.Warnings = r.warnings(s)
 	return cmp.Or(r.checkJournalPath(s), r.stores.loadUpstream(s.Service.Data))
-}
-
-func (r *role) Writes(s *settings.Settings) []string {
-	return []string{filepath.Dir(r.revocationsPath(s))}
 }

@@ -2,7 +2,6 @@
 package serving
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
@@ -21,9 +20,7 @@ func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Comma
 		c.Args = noArguments
 	}
 	c.RunE = func(c *cobra.Command, args []string) error { return s.Serve(c.Context(), args) }
-
-	unit := func(file string) (settings.Unit, error) { return k.Unit(a, file) }
-	c.AddCommand(NewUnitCommand(a, k.Name, cmp.Or(k.Words, k.Name), unit))
+	c.AddCommand(NewUnitCommand(k, a))
 	return c
 }
 

@@ -1,6 +1,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -12,9 +13,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// NewUnitCommand returns the command systemd-unit of a server. words are the command that runs the server, without
-// "dcann". describe reads the server's file, whose path is absolute. The environment does not count: a unit has none.
-func NewUnitCommand(a *program.Session, server, words string, describe func(file string) (settings.Unit, error)) *cobra.Command {
+// NewUnitCommand returns the command systemd-unit of a server. The environment does not count: a unit has none.
+func NewUnitCommand(k settings.Kind, a *program.Session) *cobra.Command {
+	server := k.Name
+	words := cmp.Or(k.Words, k.Name)
 	first, _, _ := strings.Cut(words, " ")
 	name := "dcann-" + first
 	parent := "dcann " + words
@@ -44,12 +46,11 @@ the user dcann, that is the default instead.`,
 		if err != nil {
 			return program.Usage(err)
 		}
-		u, err := describe(file)
+		u, err := k.Unit(a, file)
 		if err != nil {
 			return err
 		}
 		u.Name = name
-		u.Reads = append([]string{file}, u.Reads...)
 		if c.Flag("user").Changed {
 			u.User = *user
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 // NewCommand returns dcann config. A file that fits several kinds equally is taken for the first.
-func NewCommand(a *program.Session, kinds ...settings.FileKind) *cobra.Command {
+func NewCommand(a *program.Session, kinds ...settings.Kind) *cobra.Command {
 	var name string
 	var show bool
 	var flagged, names []string
@@ -67,7 +67,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 	return cli.Group("config", "validate the configuration files of servers", "", c)
 }
 
-func checkFiles(a *program.Session, kinds []settings.FileKind, files []string, show bool) error {
+func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show bool) error {
 	var all []settings.Checked
 	wrong := 0
 	for _, file := range files {

@@ -30,7 +30,7 @@ const (
 )
 
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
-func NewCountryCommand(s *program.Session, nodeKind settings.FileKind) *cobra.Command {
+func NewCountryCommand(s *program.Session, nodeKind settings.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
 		`Sets up a registry's servers with a new root zone, auditors, resolvers, a witness, a gate and a
 wallet host, for the packaged systemd units. See guides/first-day.md in the manual for all steps. To

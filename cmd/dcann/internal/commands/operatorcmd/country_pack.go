@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-func newCountryPackCommand(s *program.Session, nodeKind settings.FileKind) *cobra.Command {
+func newCountryPackCommand(s *program.Session, nodeKind settings.Kind) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "pack --dir DIR",
 		Short: "publish the signed zone, and write an archive for each server",
@@ -44,7 +44,7 @@ owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings
 }
 
 // packCountry writes the archives. It writes none if the files of any server are wrong.
-func packCountry(s *program.Session, nodeKind settings.FileKind, dir string) error {
+func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server countryServer) bool { return server.First })
 	if first < 0 {
@@ -67,7 +67,7 @@ func packCountry(s *program.Session, nodeKind settings.FileKind, dir string) err
 		if err := replaceFile(filepath.Join(dir, server.Name, extraFiles["zone-root"]), root, 0o644); err != nil {
 			return err
 		}
-		if c := settings.Check(s, []settings.FileKind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
+		if c := settings.Check(s, []settings.Kind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
 			return program.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
 

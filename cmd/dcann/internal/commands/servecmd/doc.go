@@ -1,3 +1,2 @@
-// Package servecmd is dcann serve, which runs a node with a life cycle of its own (serve.go). It also has the role of
-// dcann resolver in the runtime of package server.
+// Package servecmd is dcann serve and dcann resolver: the settings of a node and of a resolver.
 package servecmd

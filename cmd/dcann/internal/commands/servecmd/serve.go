@@ -3,15 +3,10 @@ package servecmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
-	"os/signal"
-	"runtime"
+	"path/filepath"
 	"strings"
-	"sync"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,11 +17,17 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node"
 )
 
+// Node is the server of dcann serve.
+var Node = settings.Kind{Name: "node", Words: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
+	NewStandalone: func() settings.Standalone { return new(nodeRole) }}
+
+// NewCommand returns dcann serve.
 func NewCommand(a *program.Session) *cobra.Command {
-	var s nodeconfig.Settings
 	c := &cobra.Command{
 		Use:   "serve --data DIR",
 		Short: "run a registry node",
@@ -54,167 +55,94 @@ dropped, and their number is logged.`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Serves},
 	}
-	s.Add(c.Flags())
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		lines := settings.QueueLog(a)
-		nodesInFile := !nodeconfig.IsGiven(a, c.Flags().Lookup("node"))
-		if err := settings.Configure(a, c.LocalNonPersistentFlags()); err != nil {
-			return err
-		}
-		config, err := s.NodeConfig()
-		if err != nil {
-			a.LogsJSON = false // a mistake in the settings is text, as in dcann config check
-			return err
-		}
-		if err := readCheckpointKey(a, &config); err != nil {
-			return err
-		}
-		if nodesInFile && len(config.Nodes) > 0 {
-			config.ListedNodes = nodeconfig.NodesReader(c.Flags().Lookup("config").Value.String())
-		}
-		if s.Backups.Dir != "" {
-			config.CheckFounding = func(ctx context.Context) error { return checkFounding(ctx, a, s.Backups) }
-			config.ListBackups = func(ctx context.Context) ([]string, error) {
-				return backups.ListNames(ctx, backupflags.Env(a, s.Backups), s.Backups.Dir, "")
-			}
-		}
-		config.MarkDir, _, _ = strings.Cut(a.Env["STATE_DIRECTORY"], ":")
-		log, err := s.Logger(lines)
-		if err != nil {
-			return err
-		}
-		settings.SetDefaultLog(log) // some libraries use it, and would block on stderr
-
-		const ballastBytes = 64 << 20
-		config.MemoryLimit = settings.LimitMemory(a, log)
-		settings.CollectLessOften(a, ballastBytes, config.MemoryLimit)
-		defer runtime.KeepAlive(settings.Ballast(a, ballastBytes, config.MemoryLimit))
-		return run(c.Context(), a, config, s.ReadyFile, log)
+	s := Node.NewSettings(a)
+	c.Flags().AddFlagSet(s.Flags)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		s.Role.(*nodeRole).nodesInFile = !nodeconfig.IsGiven(a, s.Flags.Lookup("node"))
+		return s.Serve(c.Context(), args)
 	}
 	return c
 }
 
-// checkFounding is node.Parts.CheckFounding. A new registry may start before its operator has made the directory for backups.
-func checkFounding(ctx context.Context, a *program.Session, where settings.BackupSettings) error {
-	err := backups.CheckNoRegistry(ctx, backupflags.Env(a, where), where.Dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
+// nodeRole has the settings of a node.
+type nodeRole struct {
+	flags       nodeconfig.Settings
+	config      node.Config // Check sets it
+	nodesInFile bool        // neither a flag nor a variable lists the nodes
 }
 
-// readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
-func readCheckpointKey(a *program.Session, c *node.Config) (err error) {
-	a.Keyring().SetUnattended()
-	if c.CheckpointKey != "" {
-		if c.CheckpointSigner, err = a.Keyring().ReadKey(c.CheckpointKey); err != nil {
-			return program.Usagef("checkpoint-key: %w", err)
-		}
+func (r *nodeRole) Add(s *settings.Settings) {
+	r.flags.Add(s.Flags)
+	s.Forecast = r.forecast
+}
+
+func (r *nodeRole) Check(s *settings.Settings) (err error) {
+	if r.config, err = r.flags.NodeConfig(); err != nil {
+		return err
+	}
+
+	c := r.config
+	s.Common = r.flags.Flags
+	s.Backups = r.flags.Backups
+	s.ReadyFile = r.flags.ReadyFile
+	s.Delay = c.ShutdownDelay
+	s.Service = service.Config{Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Grace: c.ShutdownGrace}
+	s.Unit = settings.Unit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Addresses: []string{c.NodeListen}}
+	if socket, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
+		s.Unit.Writes = []string{filepath.Dir(socket)}
 	}
 	return nil
 }
 
-// run runs a node until ctx is done. When the node can answer, run writes the ready file and tells the
-// service manager.
-func run(ctx context.Context, a *program.Session, config node.Config, readyFile string, log *slog.Logger) (err error) {
-	if err := settings.ClearReadyFile(readyFile); err != nil {
-		return err
+// Load reads the checkpoint key in place of the node, which takes only PKCS#8 without a seal.
+func (r *nodeRole) Load(s *settings.Settings) (err error) {
+	c := &r.config
+	s.Session.Keyring().SetUnattended()
+	if c.CheckpointKey == "" {
+		return nil
 	}
-	manager, err := settings.NewNotifier(a)
-	if err != nil {
-		return program.Usage(err)
+	if c.CheckpointSigner, err = s.Session.Keyring().ReadKey(c.CheckpointKey); err != nil {
+		c.CheckpointKey = "" // or forecast reports it again
+		return program.Usagef("checkpoint-key: %w", err)
 	}
-	defer manager.Close()
+	return nil
+}
 
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP) // for the whole life of the process: SIGHUP must never end a node
-	ctx, stop := context.WithCancel(ctx)
-	starting, started := context.WithCancel(ctx)
-	defer started()
-	var work sync.WaitGroup
-	defer work.Wait()
-	defer stop()
-	work.Go(func() { manager.Starting(starting) })
-
-	manager.Send("STATUS=opening the registry")
-	n, err := node.Open(ctx, config, a.Version, log)
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return nil // stopped before it was open
-	case err != nil:
-		return program.ConfigError(err)
-	}
-	closed := make(chan struct{})
-	defer close(closed)
-	defer func() { err = errors.Join(err, n.Close()) }()
-
-	manager.Send("STATUS=waiting until the registry can be read and written")
-	go func() {
-		if hangs(closed, n.Broken(), ctx.Done(), config) { // all that it has acknowledged is on disk
-			log.Error("the node cannot shut down because its disk hangs: the process is ended")
-			a.AtEnd()
-			os.Exit(program.ExitUnavailable)
+// forecast checks the node's files. It warns of a sole voter that is behind its backups, and of an empty node that will wait for
+// its operator, although no setting says so.
+func (r *nodeRole) forecast(s *settings.Settings) []error {
+	c := r.config
+	all := append(c.CheckFiles(), s.Backups.Forecast(c.RegistryCountry()))
+	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.WaitsForFounding() {
+		warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
+		if c.Admin == node.AdminOff {
+			warning += ", which needs the setting admin"
 		}
-	}()
+		all = append(all, settings.Warning(warning))
+	}
+	if err := node.ForecastHold(c, backups.ListLocalNames(backupflags.Env(s.Session, s.Backups), s.Backups.Dir)); err != nil {
+		all = append(all, settings.Warning(settings.WillHold+err.Error()))
+	}
+	return all
+}
 
-	var announced error
-	work.Go(func() { reloadOn(ctx, hangups, n) })
-	work.Go(func() { manager.Live(ctx, n.Alive) })
-	work.Go(func() {
-		select {
-		case <-n.Ready():
-			settings.OverlapDiskWaits(a) // not earlier: more threads slow down the loading of the state
-			if err := settings.Announce(program.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
-				announced = fmt.Errorf("--ready-file: %w", err)
-				stop() // nobody would learn that the node is ready
-				break
+func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Process) (server.Server, error) {
+	c := r.config
+	c.MemoryLimit = p.MemoryLimit
+	c.OnLock = p.ClearReadyFile
+	c.MarkDir, _, _ = strings.Cut(p.Env["STATE_DIRECTORY"], ":")
+	if r.nodesInFile && len(c.Nodes) > 0 {
+		c.ListedNodes = nodeconfig.NodesReader(s.Flags.Lookup("config").Value.String())
+	}
+	if dir := s.Backups.Dir; dir != "" {
+		env := backupflags.Env(s.Session, s.Backups)
+		c.ListBackups = func(ctx context.Context) ([]string, error) { return backups.ListNames(ctx, env, dir, "") }
+		c.CheckFounding = func(ctx context.Context) error {
+			if err := backups.CheckNoRegistry(ctx, env, dir); !errors.Is(err, fs.ErrNotExist) {
+				return err
 			}
-			started()
-			a.WarnOfIdlePassphrase()
-			manager.Send("READY=1\nSTATUS=answering at " + n.URL())
-			<-ctx.Done()
-		case <-ctx.Done():
-		}
-		manager.Send("STOPPING=1\nSTATUS=stopping")
-	})
-
-	err = n.Run(ctx)
-	stop()
-	work.Wait()
-	return errors.Join(program.ConfigError(err), program.ConfigError(announced), settings.Unannounce(readyFile))
-}
-
-// reloadOn makes n look for new certificates at every signal, until ctx is done.
-func reloadOn(ctx context.Context, signals <-chan os.Signal, n *node.Node) {
-	for {
-		select {
-		case <-signals:
-			n.Reload()
-		case <-ctx.Done():
-			return
+			return nil // a new registry may start before its operator has made the directory for backups
 		}
 	}
-}
-
-// How much longer than ShutdownGrace a node may take to end: if it is broken, and if it is stopped and flushes.
-const (
-	brokenGrace = 10 * time.Second
-	stopGrace   = 35 * time.Second
-)
-
-// hangs waits until a node is closed. It returns true if that takes too long after the node broke or was stopped.
-func hangs(closed, broken, stopped <-chan struct{}, config node.Config) bool {
-	grace := config.ShutdownGrace
-	select {
-	case <-broken:
-		grace += brokenGrace
-	case <-stopped:
-		grace += config.ShutdownDelay + stopGrace
-	}
-	select {
-	case <-time.After(grace):
-		return true
-	case <-closed:
-		return false
-	}
+	return node.Open(ctx, c, p.Version, p.Log)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation/auditor"
 	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -109,7 +110,7 @@ func (r *auditorRole) Load(s *settings.Settings) (err error) {
 	return r.loadOwnKey(s)
 }
 
-func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
+func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
 	r.Env = env
 	r.watched.isAuditor = true
 	if r.urls == "" {
@@ -128,7 +129,7 @@ func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*settings.Pa
 	a.auditor = r.newAuditor(r.trust, nodes)
 	r.watched.watch("", a.auditor.Progress)
 
-	parts := new(settings.Parts)
+	parts := new(server.Parts)
 	var w *witness.Witness
 	if r.cosigner != nil {
 		if w, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {

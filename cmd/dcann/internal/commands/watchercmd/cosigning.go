@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/federation/auditor/auditstore"
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -70,7 +71,7 @@ var logDirs = strings.Repeat("[0-9a-f]", 8) + "*"
 func (p *cosigning) tookUp(trust *proof.Trust) {
 	p.watched.setLogs(trust)
 	if p.cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {
-		p.MarkStarted()
+		p.Marker.Write(p.Log)
 	}
 }
 
@@ -81,7 +82,7 @@ func (p *cosigning) loadZone(s *settings.Settings) (err error) {
 }
 
 // open opens the witness. c needs only Trust, Approve and Untrusted.
-func (p *cosigning) open(c witness.Config) (*witness.Witness, *settings.Parts, error) {
+func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
 	c.Data = p.Service.Data
 	c.Now = p.Session.Now
 	c.Log = p.Log
@@ -92,6 +93,6 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *settings.Parts, e
 	}
 	p.tookUp(c.Trust)
 	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.watched.collect))
-	return w, &settings.Parts{Public: w.Handler(), Checks: p.checks,
-		Describe: func(r *settings.Readiness) { r.Key = w.Key() }}, nil
+	return w, &server.Parts{Public: w.Handler(), Checks: p.checks,
+		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
 }

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -28,7 +28,7 @@ func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, 
 }
 
 // auditCountries opens an auditor of all countries that have not left.
-func (p *cosigning) auditCountries(ctx context.Context) (*settings.Parts, error) {
+func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 	var all sync.Map // *auditing by country
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
@@ -92,7 +92,7 @@ type zoneWitness struct {
 }
 
 // underZone opens a witness whose logs come from the root zone. It ends if it cannot take them up.
-func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assignment) (parts *settings.Parts, err error) {
+func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assignment) (parts *server.Parts, err error) {
 	z := &zoneWitness{cosigning: p, assign: assign}
 	p.zone.Dir = federation.Dir(filepath.Join(p.Service.Data, "zone"))
 	if z.follower, err = federation.NewFollower(p.zone); err != nil {
@@ -177,7 +177,7 @@ func awaitsCountries(cs federation.Countries, key string) bool {
 func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if z.assigned.Load() == nil {
-			settings.Text(w, http.StatusServiceUnavailable, "not ready: "+errNoZone.Error())
+			server.Text(w, http.StatusServiceUnavailable, "not ready: "+errNoZone.Error())
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 )
@@ -51,7 +51,7 @@ func (r *watchedLogs) collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.progress.Audited), string(country))
 		ch <- prometheus.MustNewConstMetric(recheckedMetric, prometheus.GaugeValue, float64(a.progress.Rechecked), string(country))
 		for _, cause := range []string{unreachable, suspected, brokenRules, laterRelease, ownFiles} {
-			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, settings.OneIf(a.cause == cause),
+			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause),
 				string(country), cause)
 		}
 		for t, count := range a.lost {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -38,7 +38,7 @@ func (p *cosigning) loadTrust(a *program.Session, parse func([]byte) (*proof.Tru
 
 // followTrust calls use with each new content of the trust file, until ctx ends.
 func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) error) {
-	settings.Every(ctx, time.Second, func() {
+	timeutil.Every(ctx, time.Second, func() {
 		trust := p.file.Value()
 		if trust == p.trust {
 			return

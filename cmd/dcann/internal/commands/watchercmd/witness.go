@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -36,7 +37,7 @@ func (r *witnessRole) Load(s *settings.Settings) (err error) {
 	return r.loadOwnKey(s)
 }
 
-func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*settings.Parts, error) {
+func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
 	r.Env = env
 	if r.trust == nil {
 		return r.underZone(ctx, witness.Config{}, witnessed)
@@ -46,7 +47,7 @@ func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*settings.Pa
 	if err != nil {
 		return nil, err
 	}
-	parts.Run = settings.Runs(func(ctx context.Context) { r.followTrust(ctx, w.SetTrust) })
+	parts.Run = server.Runs(func(ctx context.Context) { r.followTrust(ctx, w.SetTrust) })
 	return parts, nil
 }
 

@@ -24,6 +24,8 @@ import (
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -155,10 +157,9 @@ func (k *keeper) Check(s *settings.Settings) (err error) {
 	if k.once {
 		s.Service.HTTP = ""
 	}
+	s.Unit.Writes = []string{k.dir}
 	return nil
 }
-
-func (k *keeper) Writes(*settings.Settings) []string { return []string{k.dir} }
 
 func (k *keeper) Load(s *settings.Settings) (err error) {
 	if k.key, err = s.Session.Keyring().Key(k.keyName); err != nil {
@@ -180,7 +181,7 @@ func (k *keeper) Load(s *settings.Settings) (err error) {
 
 // Open signs for the first time. A key that is not the online key ends the keeper, and so does a directory that it
 // may not write to. Other failures are tried again.
-func (k *keeper) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts, err error) {
+func (k *keeper) Open(ctx context.Context, env *settings.Env) (_ *server.Parts, err error) {
 	k.now = env.Session.Now
 	copied := federation.Dir(filepath.Join(env.Service.Data, followedDir))
 	if k.memory, err = federation.NewFollower(federation.Config{Root: k.root, Dir: copied, Now: k.now}); err != nil {
@@ -192,7 +193,7 @@ func (k *keeper) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts
 	}
 	switch err := k.sign(ctx, env.Log); {
 	case k.once:
-		return &settings.Parts{Run: func(context.Context) error { return err }}, nil
+		return &server.Parts{Run: func(context.Context) error { return err }}, nil
 	case errors.Is(err, registry.Forbidden), errors.Is(err, fs.ErrPermission):
 		return nil, err
 	}
@@ -206,9 +207,9 @@ func (k *keeper) Open(ctx context.Context, env *settings.Env) (_ *settings.Parts
 			_ = k.sign(ctx, env.Log) // it is logged, and tried again
 		}
 	}
-	return &settings.Parts{Public: k.handler(), Checks: k.checks,
-		Run: settings.Runs(func(ctx context.Context) { settings.Every(ctx, lookEvery, look) }),
-		Describe: func(ready *settings.Readiness) {
+	return &server.Parts{Public: k.handler(), Checks: k.checks,
+		Run: server.Runs(func(ctx context.Context) { timeutil.Every(ctx, lookEvery, look) }),
+		Describe: func(ready *server.Addresses) {
 			if ready.HTTP != "" {
 				ready.Zone = ready.HTTP + wire.PathZone
 			}

@@ -1,4 +1,4 @@
-package settings
+package server
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,17 +11,16 @@ import (
 
 // monitor registers the metrics that every server has (docs/reference/metrics.md). Those that a node has too mean the same
 // there, so one alert serves all programs. The server must have a listener.
-func (f *openServer) monitor(metrics prometheus.Registerer) {
-	s := f.Listener
-	_ = metrics.Register(collectors.NewGoCollector()) // a resolver has these two already
-	_ = metrics.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+func (h *HTTP) monitor(metrics prometheus.Registerer) {
+	s := h.Listener
+	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 
-	metrics.MustRegister(readiness.Metrics{Ready: "dcann_ready", Checks: f.checks})
+	metrics.MustRegister(readiness.Metrics{Ready: "dcann_ready", Checks: h.Checks})
 	metrics.MustRegister(prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
 		gauge := func(name, help string, value float64, labels prometheus.Labels) {
 			ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.GaugeValue, value)
 		}
-		gauge("dcann_build_info", "1, with the release that runs.", 1, prometheus.Labels{"version": f.Session.Version})
+		gauge("dcann_build_info", "1, with the release that runs.", 1, prometheus.Labels{"version": h.Version})
 
 		free, _ := vfsutil.Free(s.Data()) // 0 after an error
 		gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(free), nil)
@@ -44,10 +43,10 @@ var closedMetric = prometheus.NewDesc("dcann_http_connections_closed_total",
 	"Connections to the public address that were closed because there were too many.", []string{"which"}, nil)
 
 // OpenLastBackup reads the time of the server's last good backup, and registers its metric. A role that has backups calls it once.
-func (e *Env) OpenLastBackup() *lastbackup.Record {
-	record := lastbackup.Open(e.Service.Data)
+func (h *HTTP) OpenLastBackup() *lastbackup.Record {
+	record := lastbackup.Open(h.Listener.Data())
 	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}
-	e.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.Seconds))
+	h.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.Seconds))
 	return record
 }
 

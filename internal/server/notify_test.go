@@ -1,4 +1,4 @@
-package settings
+package server
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// fakeServiceManager counts the messages of a Notifier inside a synctest bubble.
+// fakeServiceManager counts the messages of a notifier inside a synctest bubble.
 type fakeServiceManager struct {
 	net.Conn
 	messages map[string]int
@@ -27,7 +27,7 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeServiceManager{messages: map[string]int{}}
-		n := &Notifier{conn: m, every: 30 * time.Second}
+		n := &notifier{conn: m, every: 30 * time.Second}
 		free := make(chan struct{})
 		go n.Live(t.Context(), func(ctx context.Context) error {
 			select {
@@ -58,7 +58,7 @@ func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeServiceManager{messages: map[string]int{}}
-		go (&Notifier{conn: m}).Starting(t.Context())
+		go (&notifier{conn: m}).Starting(t.Context())
 		time.Sleep(time.Hour)
 		synctest.Wait()
 
@@ -75,7 +75,7 @@ func TestNotifierDoesNotBlockOnServiceManager(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node, manager := net.Pipe()
 		defer manager.Close()
-		n := &Notifier{conn: node}
+		n := &notifier{conn: node}
 		defer n.Close()
 		n.Send("READY=1")
 	})

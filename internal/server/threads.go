@@ -1,20 +1,16 @@
-package settings
+package server
 
-import (
-	"runtime"
-
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-)
+import "runtime"
 
 // minProcs is the least GOMAXPROCS of a server that waits for its disk.
 const minProcs = 8
 
-// OverlapDiskWaits raises GOMAXPROCS on a machine with few processors, unless the operator has set it.
+// overlapDiskWaits raises GOMAXPROCS on a machine with few processors, unless the operator has set it.
 //
 // A read from an SSD usually ends before Go's scheduler notices that the thread is waiting. So the thread keeps its place among
 // the GOMAXPROCS that may run. With two places, two such reads stop the whole server, although its processors are idle.
-func OverlapDiskWaits(a *program.Session) {
-	if needsMoreProcs(a.Env["GOMAXPROCS"], runtime.GOMAXPROCS(0), runtime.NumCPU()) {
+func (p *Process) overlapDiskWaits() {
+	if p.WaitsForDisk && needsMoreProcs(p.Env["GOMAXPROCS"], runtime.GOMAXPROCS(0), runtime.NumCPU()) {
 		runtime.GOMAXPROCS(minProcs)
 	}
 }

@@ -1,11 +1,12 @@
 //go:build e2e
 
-package settings
+package server_test
 
 import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net/http"
 	"path/filepath"
 	"regexp"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
@@ -24,9 +26,9 @@ import (
 // A node opens, answers, writes and closes while nobody reads its log. Its metrics count the lost lines.
 func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	t.Parallel()
-	r := &logReader{reads: make(chan struct{})}
-	defer close(r.reads)
-	log := newLogQueue(r).logger(textHandler)
+	unread, w := io.Pipe()
+	defer unread.Close()
+	log := server.NewLogQueue(w).Logger(func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) })
 	config := node.Config{
 		Data: filepath.Join(t.TempDir(), "d"), HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20,
 	}
@@ -42,7 +44,7 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	<-n.Ready()
 
 	// Log twice as much as the queue holds.
-	for range 2 * maxQueuedLog >> 10 {
+	for range 2 << 10 {
 		log.Info("a line", "filling", strings.Repeat("x", 1<<10))
 	}
 

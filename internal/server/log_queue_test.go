@@ -1,4 +1,4 @@
-package settings
+package server
 
 import (
 	"bytes"
@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
 // logReader is the destination of a log. Writes block until reads is closed, and fail while gone is set.
@@ -32,7 +31,7 @@ func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) 
 
 func TestDesignDocStatesLogQueueSize(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../../node/DESIGN.md")
+	text, err := os.ReadFile("../../node/DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,8 +47,8 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{})}
-		q := newLogQueue(r)
-		log := q.logger(textHandler)
+		q := NewLogQueue(r)
+		log := q.Logger(textHandler)
 
 		const lines = 3000
 		for i := range lines {
@@ -64,7 +63,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 
 		// The reader resumes. It gets the first line, a note of the loss, and then the newest lines in order.
 		close(r.reads)
-		q.end(time.Hour)
+		q.End()
 		text := strings.Split(strings.TrimSpace(r.text.String()), "\n")
 		if len(text) != lines-int(dropped)+1 {
 			t.Fatalf("%d lines are written, %d of %d were lost: expected all others and one that says so", len(text), dropped, lines)
@@ -87,8 +86,8 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{}), gone: true}
 		close(r.reads)
-		q := newLogQueue(r)
-		log := q.logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, nil) })
+		q := NewLogQueue(r)
+		log := q.Logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, nil) })
 
 		for range 3 {
 			log.Info("unread")
@@ -101,7 +100,7 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 
 		r.gone = false
 		log.Info("read")
-		q.end(time.Hour)
+		q.End()
 		missing, read, _ := strings.Cut(r.text.String(), "\n")
 		if !strings.Contains(missing, `"lines":3}`) || !strings.Contains(read, `"msg":"read"`) || strings.Contains(read, "unread") {
 			t.Errorf("the log says %q: expected a note of 3 lost lines, and then only the new line", r.text.String())
@@ -114,9 +113,9 @@ func TestLogQueueFlushTimesOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{})}
-		q := newLogQueue(r)
-		q.logger(textHandler).Info("last words")
-		q.end(lastWords)
+		q := NewLogQueue(r)
+		q.Logger(textHandler).Info("last words")
+		q.End()
 		close(r.reads) // the process would have ended
 	})
 }

@@ -1,4 +1,4 @@
-package settings
+package server
 
 import (
 	"bytes"
@@ -9,8 +9,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 // maxQueuedLog is how many bytes of log lines may wait in the queue.
@@ -19,7 +17,7 @@ const maxQueuedLog = 1 << 20
 // lastWords is how long the process may wait at its end until the last lines are written.
 const lastWords = time.Second
 
-// LogQueue keeps a slow reader of a node's log from blocking the node. Write puts a line into the queue and
+// LogQueue keeps a slow reader of a server's log from blocking the server. Write puts a line into the queue and
 // never waits. One goroutine writes the queue to the reader. A full queue drops its oldest lines, and a line
 // is dropped if the reader is gone. The log then says how many lines are missing, before the next line.
 type LogQueue struct {
@@ -35,22 +33,23 @@ type LogQueue struct {
 	ended   bool
 }
 
-func newLogQueue(out io.Writer) *LogQueue {
+// NewLogQueue starts a queue. The process then neither waits for the reader of out, nor ends when that reader is gone.
+func NewLogQueue(out io.Writer) *LogQueue {
+	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
 	q.changed = sync.NewCond(&q.mu)
 	go q.run()
 	return q
 }
 
-// queuedHandler is the handler of a node's logger. The node's metrics read Dropped from it.
+// queuedHandler is the handler of a server's logger. The node's metrics read Dropped from it.
 type queuedHandler struct {
 	slog.Handler
 	*LogQueue
 }
 
-// logger makes a logger that writes to the queue. format makes the handler that formats the lines for a
-// writer.
-func (q *LogQueue) logger(format func(io.Writer) slog.Handler) *slog.Logger {
+// Logger makes a logger that writes to the queue. format makes the handler that formats the lines for a writer.
+func (q *LogQueue) Logger(format func(io.Writer) slog.Handler) *slog.Logger {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.direct = format(q.out)
@@ -130,44 +129,14 @@ func (q *LogQueue) Dropped() uint64 {
 	return q.dropped
 }
 
-// end waits until all lines are written, but no longer than patience. The process ends after it, so later
-// lines may be lost.
-func (q *LogQueue) end(patience time.Duration) {
+// End waits until all lines are written, but no longer than lastWords. The process ends after it, so later lines may be lost.
+func (q *LogQueue) End() {
 	q.mu.Lock()
 	q.ended = true
 	q.changed.Signal()
 	q.mu.Unlock()
 	select {
 	case <-q.done:
-	case <-time.After(patience):
+	case <-time.After(lastWords):
 	}
-}
-
-// SetDefaultLog gives libraries their logger. Only a TestMain replaces it, so that servers can share a process.
-var SetDefaultLog = slog.SetDefault
-
-// QueueLog sends all later output to stderr through a queue. So a node neither waits for the reader of its
-// stderr, nor ends when that reader is gone.
-func QueueLog(a *program.Session) *LogQueue {
-	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
-	q := newLogQueue(a.Stderr)
-	a.Stderr = q
-	a.AtEnd = func() { q.end(lastWords) }
-	return q
-}
-
-// Logger makes the logger of a server, with the level and format that the flags name. It writes to a queue.
-func (s *Flags) Logger(to *LogQueue) (*slog.Logger, error) {
-	var level slog.Level
-	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
-		return nil, program.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
-	}
-	options := &slog.HandlerOptions{Level: level}
-	switch s.logFormat {
-	case "text":
-		return to.logger(func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, options) }), nil
-	case "json":
-		return to.logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }), nil
-	}
-	return nil, program.Usagef("--log-format %q: expected text or json", s.logFormat)
 }

@@ -1,4 +1,4 @@
-package settings
+package orgserver
 
 import (
 	"encoding/binary"

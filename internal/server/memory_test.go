@@ -1,10 +1,8 @@
-package settings
+package server
 
 import (
 	"runtime/debug"
 	"testing"
-
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
 func TestOnlyATightLimitChangesTheCollectorsPace(t *testing.T) {
@@ -22,9 +20,8 @@ func TestOnlyATightLimitChangesTheCollectorsPace(t *testing.T) {
 		{name: "a tight limit", limit: 416 << 20, want: tightGCPercent},
 		{name: "the operator's setting", gogc: "100", limit: 416 << 20, want: usual},
 	} {
-		session := new(program.Session)
-		session.Env = map[string]string{"GOGC": c.gogc}
-		CollectLessOften(session, 64<<20, c.limit)
+		p := &Process{Env: map[string]string{"GOGC": c.gogc}, Ballast: 64 << 20, MemoryLimit: c.limit}
+		p.ballast()
 		if got := debug.SetGCPercent(usual); got != c.want {
 			t.Errorf("%s: GOGC is %d, want %d", c.name, got, c.want)
 		}

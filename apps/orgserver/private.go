@@ -1,0 +1,84 @@
+package orgserver
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// This file has an organisation's private addresses: the one for monitors, and the operator's socket.
+
+// openWithProbes opens the application. That can take longer than a startup probe allows, as when a gate replays its journal. So
+// meanwhile the address for monitors answers that the server is alive, but not ready.
+func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error) {
+	var answering sync.WaitGroup
+	defer answering.Wait()
+	opening, opened := context.WithCancel(ctx)
+	defer opened()
+
+	answering.Go(func() {
+		if s.Monitor == "" || !timeutil.Sleep(opening, slowOpening) {
+			return
+		}
+		l, err := service.ListenTCP(s.Monitor)
+		if err != nil {
+			return // listenPrivately reports it
+		}
+
+		starting := fmt.Errorf("the %s %w", s.Name, readiness.ErrStarting)
+		scrape := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			requestlog.Skip(w)
+			server.Text(w, http.StatusServiceUnavailable, starting.Error())
+		})
+		probes := s.Probes(readiness.Operator, nil, scrape)
+		probes.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
+		_ = service.ServeUntil(opening, service.HTTPServer(probes, s.Log), l, 0, s.Log) // the server starts without it
+	})
+	return open(ctx, s)
+}
+
+// slowOpening is how long an application may take to open before monitors are told to wait.
+const slowOpening = 250 * time.Millisecond
+
+// listenPrivately binds both addresses, and adds the jobs that serve them to own. It returns them as the ready file has them.
+func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error) {
+	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
+	serve := func(l net.Listener, next http.Handler) *http.Server {
+		private := service.HTTPServer(service.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
+		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return service.ServeUntil(ctx, private, l, 0, s.Log) })
+		return private
+	}
+
+	var socket net.Listener
+	if s.Socket != "" {
+		bound.Admin = "unix:" + s.Socket
+		if socket, err = service.ListenAdmin(bound.Admin); err != nil {
+			return bound, err
+		}
+		service.LogCalls(serve(socket, own.Admin), s.Log)
+	}
+
+	if s.Monitor != "" {
+		l, err := service.ListenTCP(s.Monitor)
+		if err != nil {
+			if socket != nil {
+				_ = socket.Close() // it has had no call
+			}
+			return bound, service.Unopened("monitor "+s.Monitor, err)
+		}
+		bound.Monitor = "http://" + l.Addr().String()
+		serve(l, http.NotFoundHandler())
+	}
+	return bound, nil
+}

@@ -1,0 +1,51 @@
+//go:build unix
+
+package orgserver
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"testing"
+
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+func expectStatus(url string, want int) error {
+	answer, err := http.Get(url)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+
+	if answer.StatusCode != want {
+		return fmt.Errorf("%s: status %d, want %d", url, answer.StatusCode, want)
+	}
+	return nil
+}
+
+// While a server opens its data, it answers that it is alive but not ready.
+func TestSlowStartupServesProbes(t *testing.T) {
+	t.Parallel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	s := &Server{HTTP: &server.HTTP{Process: &server.Process{Log: slog.New(slog.DiscardHandler)}}, Monitor: testkit.Address(t)}
+	_, err := s.openWithProbes(t.Context(), func(context.Context, *Server) (*Parts, error) {
+		testkit.Until(t, func() error { return expectStatus("http://"+s.Monitor+"/livez", http.StatusOK) })
+		return new(Parts), expectStatus("http://"+s.Monitor+"/readyz", http.StatusServiceUnavailable)
+	})
+	check(err)
+
+	// The temporary listener for the probes must have released its address.
+	again, err := net.Listen("tcp", s.Monitor)
+	check(err)
+	check(again.Close())
+}

@@ -1,0 +1,164 @@
+package orgserver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/telemetry"
+)
+
+// Proved returns an Opener that calls open only once the organisation's proved record lists the key, and answers 503 until then.
+// It sets Server.Resolver, counts the public requests, and limits each address to rate a second, if that is positive. Of the parts
+// it uses Public, Admin, Run, Close, Checks and Describe.
+func Proved(open Opener, rate float64) Opener { return (&proved{openRole: open, rate: rate}).open }
+
+type proved struct {
+	openRole Opener
+	rate     float64
+	parts    atomic.Pointer[Parts] // nil until the role is open
+	waiting  atomic.Pointer[error] // why it is not
+}
+
+func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
+	options := s.Registries.Options
+	options.Cache = newCache(options.Cache)
+	options.Backoff = true
+	options.Silence = resolver.DefaultTimeout
+	options.Timeout = resolver.GenerousTimeout
+	s.resolving = options
+	s.Resolver = resolver.New(s.Registries.Trust, options)
+	s.traffic = telemetry.NewTransportMetrics(s.Resolver.Stats)
+	s.Metrics.MustRegister(s.traffic)
+
+	p.waiting.Store(new(fmt.Errorf("the server %w", readiness.ErrStarting)))
+	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(s), Checks: p.checks,
+		Run: func(ctx context.Context) error { return p.run(ctx, s) },
+		Describe: func(r *server.Addresses) {
+			if parts := p.parts.Load(); parts != nil && parts.Describe != nil {
+				parts.Describe(r)
+			}
+		},
+		Close: func() error {
+			defer s.Resolver.Close()
+			if parts := p.parts.Load(); parts != nil {
+				return parts.Close()
+			}
+			return nil
+		}}, nil
+}
+
+// NewOutageResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, it answers with
+// proofs of up to this age. The caller closes it.
+func (s *Server) NewOutageResolver(maxStale time.Duration) *resolver.Resolver {
+	options := s.resolving
+	options.MaxStale = maxStale
+	r := resolver.New(s.Registries.Trust, options)
+	s.traffic.Add(r.Stats)
+	return r
+}
+
+// front returns a wrapper that counts requests, and limits those of each address.
+func (p *proved) front(s *Server) func(http.Handler) http.Handler {
+	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_" + s.Name + "_requests_total",
+		Help: "Requests to the public address, by status."}, []string{"code"})
+	s.Metrics.MustRegister(requests)
+
+	var rates *limit.Rates
+	if p.rate > 0 {
+		rates = limit.NewRates(p.rate, max(1, 5*p.rate))
+	}
+
+	return func(next http.Handler) http.Handler {
+		return promhttp.InstrumentHandlerCounter(requests, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			s.Clients.WarnOfProxy(r, s.Log)
+			if wait := rates.Take(s.Clients.Source(r), 1, time.Now()); wait > 0 {
+				w.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
+				server.Text(w, http.StatusTooManyRequests, "too many requests from this address")
+				return
+			}
+			next.ServeHTTP(w, r)
+		}))
+	}
+}
+
+func (p *proved) public(w http.ResponseWriter, r *http.Request) {
+	if parts := p.parts.Load(); parts != nil {
+		parts.Public.ServeHTTP(w, r)
+		return
+	}
+	requestlog.SetReason(w, "not ready")
+	server.Text(w, http.StatusServiceUnavailable, "not ready")
+}
+
+func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
+	if parts := p.parts.Load(); parts != nil {
+		parts.Admin.ServeHTTP(w, r)
+		return
+	}
+	adminrpc.Refuse(w, r, registry.Errorf(registry.Unavailable, "not ready: %v", *p.waiting.Load()))
+}
+
+func (p *proved) checks() readiness.List {
+	parts := p.parts.Load()
+	if parts == nil {
+		return readiness.List{readiness.Fail.Check("key", *p.waiting.Load())}
+	}
+	return append(parts.Checks(), readiness.Fail.Check("key"))
+}
+
+// run opens the role as soon as its key is proved, and runs it until ctx is done.
+func (p *proved) run(ctx context.Context, s *Server) error {
+	for pause := 20 * time.Millisecond; !p.proveKey(ctx, s); pause = min(2*pause, time.Second) {
+		if !timeutil.Sleep(ctx, pause) {
+			return nil
+		}
+	}
+
+	parts, err := p.openRole(ctx, s)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil // stopped before it was open
+	case err != nil:
+		return err
+	}
+
+	p.parts.Store(parts)
+	return parts.Run(ctx)
+}
+
+// proveKey reports whether the organisation's proved record lists the key, and completes the signer with its id.
+func (p *proved) proveKey(ctx context.Context, s *Server) bool {
+	by := &s.Signer
+	self := resolver.Party(s.Resolver.Find(ctx, string(by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
+	var why error = grant.Errorf(grant.KeyGone, "the key in --sign-key is not a current sign key of %s", by.ID)
+	if self.Unproved != nil {
+		why = self.Unproved
+	}
+
+	for _, k := range cmp.Or(self.Record, new(registry.Record)).Keys {
+		canSign := k.Key == by.Key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil
+		if canSign && cmp.Or(by.KeyID, k.ID) == k.ID {
+			by.KeyID = k.ID
+			return true
+		}
+	}
+	p.waiting.Store(&why)
+	return false
+}

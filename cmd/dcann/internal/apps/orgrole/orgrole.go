@@ -1,0 +1,94 @@
+// Package orgrole passes the settings of an organisation's server on to package orgserver.
+package orgrole
+
+import (
+	"context"
+	"math"
+
+	"github.com/dcann/dcann/apps/orgserver"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Role is a settings.Role for a Kind with an Organisation.
+type Role interface {
+	settings.Reader
+	Open(context.Context, *Env) (*orgserver.Parts, error)
+}
+
+// Env is what a Role gets when it is opened.
+type Env struct {
+	*settings.Settings
+	*orgserver.Server
+}
+
+// New returns the role of a server that opens at once.
+func New(own Role) settings.Role { return &role{Role: own} }
+
+// Proved returns the role of a server that opens under orgserver.Proved. The errors of its Load are usage errors.
+func Proved(own Role) settings.Role { return &role{Role: own, proved: true} }
+
+// Unwrap returns the argument of New or Proved.
+func Unwrap(r settings.Reader) Role { return r.(*role).Role }
+
+type role struct {
+	Role
+	proved bool
+	rate   float64
+}
+
+func (r *role) Add(s *settings.Settings) {
+	if r.proved {
+		s.Flags.Float64Var(&r.rate, "requests-per-second", 20, "rate limit per client address, or never to disable")
+		program.AllowNever(s.Flags, "-1", "requests-per-second")
+	}
+	r.Role.Add(s)
+}
+
+func (r *role) Check(s *settings.Settings) error {
+	if r.proved && (r.rate == 0 || math.IsNaN(r.rate) || math.IsInf(r.rate, 1)) {
+		return program.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or never for no limit", r.rate)
+	}
+	return r.Role.Check(s)
+}
+
+func (r *role) Load(s *settings.Settings) error {
+	err := r.Role.Load(s)
+	if err != nil && r.proved {
+		return program.Usage(err)
+	}
+	return err
+}
+
+func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
+	org := &env.Org
+	file, zone, err := org.Registries.Open(env.Session, env.Service.Data)
+	if err != nil {
+		return nil, err
+	}
+	transport, err := env.Session.Network().Transport()
+	if err != nil {
+		return nil, err
+	}
+
+	open := func(ctx context.Context, s *orgserver.Server) (*orgserver.Parts, error) {
+		parts, err := r.Role.Open(ctx, &Env{env.Settings, s})
+		if err == nil && !env.Organisation().Country().UserAssigned() {
+			env.Marker.Write(env.Log)
+		}
+		return parts, err
+	}
+	if r.proved {
+		open = orgserver.Proved(open, r.rate)
+	}
+
+	s := &orgserver.Server{HTTP: env.HTTP, Signer: org.Signer,
+		Title: org.Setting, Contact: org.Contact, Socket: env.SocketPath(), Monitor: org.Monitor,
+		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback},
+		Registries: &orgserver.Registries{File: file, Zone: zone, ZoneRefresh: org.Registries.ZoneRefresh,
+			Options: resolver.Options{Refresh: org.Registries.Refresh, Transport: transport}}}
+	return s.Open(ctx, open)
+}

@@ -1,0 +1,217 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Parts are what one server adds to HTTP. A server that listens needs Public and Checks. All else may be nil.
+type Parts struct {
+	Public http.Handler // it bounds what it reads of a request
+
+	// Run, and each of the further Jobs, works until its context is done. If one returns earlier, the server stops.
+	Run  func(context.Context) error
+	Jobs []func(context.Context) error
+	// Close is called when all jobs and handlers have returned.
+	Close func() error
+
+	// Checks returns the server's own checks. It must not block.
+	Checks func() readiness.List
+	// FaultLevel is the level of an ssh-agent that does not sign, and of an organisation's damaged cache. Default: Fail.
+	FaultLevel readiness.Level
+	// AgentKeys are the server's keys in an ssh-agent.
+	AgentKeys []jws.PrivateKey
+	// Alive returns an error if the server hangs.
+	Alive func() error
+	// Describe adds to the ready file, and to the log line "ready".
+	Describe func(*Addresses)
+	// AnnouncesLater is set if a job calls HTTP.Announce. Other servers are announced as soon as they listen.
+	AnnouncesLater bool
+
+	// Front wraps all routes of the public address, including the probes.
+	Front func(http.Handler) http.Handler
+	// Discreet keeps the metrics, and the reasons of /readyz, off the public address.
+	Discreet bool
+	// ProbesAt returns the path, with a closing slash, below which the public address has livez and readyz. Default: /.
+	ProbesAt func() string
+	// OwnProbes is set if Public answers /livez, /readyz and /metrics itself. The common metrics are added to it.
+	// Public must then answer /readyz from HTTP.Checks, and set Cache-Control on all its answers.
+	OwnProbes prometheus.Registerer
+}
+
+// Runs adapts a function that works until its context is done, and cannot fail, to Parts.Run.
+func Runs(run func(context.Context)) func(context.Context) error {
+	return func(ctx context.Context) error { run(ctx); return nil }
+}
+
+// HTTP is the Server of all but the node: a locked directory, a public listener with TLS, the probes and the common metrics.
+type HTTP struct {
+	*Process
+	Listener *service.Service
+	Metrics  *prometheus.Registry
+	Drain    service.Drain // begins at the signal to stop; the contexts of the parts end after it
+
+	parts             *Parts
+	signers           signerProbe
+	stop              func() // ends the context in which the parts were opened
+	ready, broken     chan struct{}
+	announced, failed sync.Once
+}
+
+// OpenHTTP locks the directory, binds the listener, and opens the parts. Their context ends when the server stops.
+func OpenHTTP(ctx context.Context, p *Process, c service.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
+	c.OnLock = p.ClearReadyFile
+	listener, err := service.Open(c, p.Log)
+	if err != nil {
+		return nil, err
+	}
+
+	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	detach := context.AfterFunc(ctx, stop) // a server that is still opening stops without a delay
+	defer detach()
+	h := &HTTP{Process: p, Listener: listener, Metrics: prometheus.NewRegistry(),
+		stop: stop, ready: make(chan struct{}), broken: make(chan struct{})}
+	if h.parts, err = open(life, h); err != nil {
+		stop()
+		return nil, errors.Join(err, listener.Close())
+	}
+
+	h.signers = signerProbe{keys: h.parts.AgentKeys, log: p.Log}
+	h.signers.probe() // at once, so that a server without its agent is never reported as healthy
+	return h, nil
+}
+
+// Run implements Server.
+func (h *HTTP) Run(parent context.Context) error {
+	jobs := h.parts.Jobs
+	if h.parts.Run != nil {
+		jobs = append(jobs, h.parts.Run)
+	}
+	if len(h.signers.keys) > 0 {
+		jobs = append(jobs, Runs(h.signers.run))
+	}
+	listens := h.Listener.URL() != ""
+	if listens {
+		h.monitor(cmp.Or[prometheus.Registerer](h.parts.OwnProbes, h.Metrics))
+		jobs = append(jobs, func(ctx context.Context) error { return h.Listener.Serve(ctx, h.public()) })
+	}
+
+	ctx, stop := context.WithCancel(context.WithoutCancel(parent))
+	context.AfterFunc(ctx, h.stop)
+	var work errgroup.Group
+	for _, job := range jobs {
+		work.Go(func() error {
+			defer stop()
+			err := job(ctx)
+			if err != nil {
+				h.failed.Do(func() { close(h.broken) })
+			}
+			return err
+		})
+	}
+	if !h.parts.AnnouncesLater {
+		h.Announce()
+	}
+
+	select {
+	case <-ctx.Done():
+	case <-parent.Done():
+		if listens {
+			h.Drain.Run(ctx, h.Delay, h.Log)
+		}
+		h.Log.Info("stopping")
+	}
+	stop()
+	return work.Wait()
+}
+
+// Close implements Server. The directory is unlocked last.
+func (h *HTTP) Close() (err error) {
+	if h.parts.Close != nil {
+		err = h.parts.Close()
+	}
+	return errors.Join(err, h.Listener.Close())
+}
+
+// Ready implements Server, as the next four methods do.
+func (h *HTTP) Ready() <-chan struct{}  { return h.ready }
+func (h *HTTP) Broken() <-chan struct{} { return h.broken }
+func (h *HTTP) Reload()                 { h.Listener.Reload() }
+
+func (h *HTTP) Alive(context.Context) error {
+	if h.parts.Alive == nil {
+		return nil
+	}
+	return h.parts.Alive()
+}
+
+func (h *HTTP) Addresses() Addresses {
+	a := Addresses{HTTP: h.Listener.URL()}
+	if h.parts.Describe != nil {
+		h.parts.Describe(&a)
+	}
+	return a
+}
+
+// Announce logs the line "ready". The first call also has the ready file written.
+func (h *HTTP) Announce() {
+	if a := h.Addresses(); a.HTTP != "" {
+		line := []any{"http", a.HTTP}
+		for _, fact := range [][2]string{{"key", a.Key}, {"zone", a.Zone}, {"issuer", a.Issuer}, {"api", a.API}} {
+			if fact[1] != "" {
+				line = append(line, fact[0], fact[1])
+			}
+		}
+		h.Log.Info("ready", append(line, "version", h.Version)...)
+	}
+	h.announced.Do(func() { close(h.ready) })
+}
+
+// Checks returns the checks of all servers, and those of the parts. It is valid once these are open.
+func (h *HTTP) Checks() readiness.List {
+	list := readiness.List{
+		readiness.Fail.Check("serving", h.Drain.Err()),
+		cmp.Or(h.parts.FaultLevel, readiness.Fail).Check("signer", h.signers.err()),
+	}
+	list = append(list, h.parts.Checks()...)
+	return append(list,
+		readiness.Warn.Texts("certificate", h.Listener.Certificate().ValidityWarning()),
+		readiness.Warn.Texts("certificate-files", h.Listener.Certificate().ReloadWarning()))
+}
+
+// Probes returns a handler for the server's probes, which passes other requests to next. metrics may be nil.
+func (h *HTTP) Probes(to readiness.Audience, metrics, next http.Handler) readiness.Probes {
+	server := readiness.Server{Role: h.Name, Version: h.Version}
+	return readiness.Probes{Checks: h.Checks, Audience: to, Server: server, Metrics: metrics, Next: next}
+}
+
+// public returns the handler of the public address.
+func (h *HTTP) public() http.Handler {
+	next := h.parts.Public
+	switch {
+	case h.parts.Discreet:
+		probes := h.Probes(readiness.StatusOnly, nil, next)
+		probes.Below = h.parts.ProbesAt
+		next = probes
+	case h.parts.OwnProbes == nil:
+		next = h.Probes(readiness.Public, promhttp.HandlerFor(h.Metrics, promhttp.HandlerOpts{}), next)
+	}
+	if h.parts.Front != nil {
+		next = h.parts.Front(next)
+	}
+	if h.parts.OwnProbes == nil {
+		next = service.NoStoreByDefault(next)
+	}
+	return h.Drain.Handler(next)
+}

@@ -1,0 +1,104 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/service"
+)
+
+// TestMain makes the runtime's channels for signals, which must belong to no bubble.
+func TestMain(m *testing.M) {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	m.Run()
+}
+
+// Run ends the process when any step of a shutdown hangs, but lets a slow one finish.
+func TestHangingShutdownEndsTheProcess(t *testing.T) {
+	const delay, grace = time.Minute, 2 * time.Minute
+	const afterStop = delay + grace + stopGrace
+	for _, row := range []struct {
+		name, hangs string
+		fails       bool          // a job fails, and nobody stops the server
+		takes, want time.Duration // how long the step blocks, and when the process is ended; 0: never
+	}{
+		{name: "opening", hangs: "open", takes: time.Hour, want: afterStop},
+		{name: "a job", hangs: "run", takes: time.Hour, want: afterStop},
+		{name: "closing", hangs: "close", takes: time.Hour, want: afterStop},
+		{name: "a job after a failure", hangs: "run", fails: true, takes: time.Hour, want: grace + brokenGrace},
+		{name: "slow closing", hangs: "close", takes: afterStop - time.Second},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				step := func(name string) {
+					if name == row.hangs {
+						time.Sleep(row.takes)
+					}
+				}
+				parts := &Parts{
+					Run: Runs(func(ctx context.Context) {
+						<-ctx.Done()
+						step("run")
+					}),
+					Close: func() error {
+						step("close")
+						return nil
+					},
+				}
+				ctx, stop := context.WithTimeout(t.Context(), time.Nanosecond)
+				defer stop()
+				if row.fails {
+					ctx = t.Context()
+					parts.Jobs = append(parts.Jobs, func(context.Context) error { return io.ErrUnexpectedEOF })
+				}
+
+				start := time.Now()
+				var exited time.Duration
+				p := &Process{Log: slog.New(slog.DiscardHandler), Delay: delay, Grace: grace, OnReady: func(Addresses) {},
+					Exit: func() { exited = cmp.Or(exited, time.Since(start).Round(time.Second)) }}
+				err := Run(ctx, p, func(ctx context.Context) (Server, error) {
+					return OpenHTTP(ctx, p, service.Config{Data: t.TempDir()}, func(context.Context, *HTTP) (*Parts, error) {
+						step("open")
+						return parts, nil
+					})
+				})
+				if exited != row.want || (err != nil) != row.fails {
+					t.Errorf("the process was ended after %s, and Run returned %v: want %s", exited, err, row.want)
+				}
+			})
+		})
+	}
+}
+
+// A second server in the same directory must leave the ready file of the first alone.
+func TestRefusedStartKeepsTheReadyFile(t *testing.T) {
+	data := filepath.Join(t.TempDir(), "data")
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	run := func(onReady func(Addresses)) error {
+		p := &Process{Log: slog.New(slog.DiscardHandler), ReadyFile: filepath.Join(data, "ready"), OnReady: onReady}
+		return Run(ctx, p, func(ctx context.Context) (Server, error) {
+			return OpenHTTP(ctx, p, service.Config{Data: data}, func(context.Context, *HTTP) (*Parts, error) { return new(Parts), nil })
+		})
+	}
+
+	err := run(func(Addresses) {
+		defer stop()
+		refusal := run(func(Addresses) { stop() })
+		if _, err := os.Stat(filepath.Join(data, "ready")); refusal == nil || err != nil {
+			t.Errorf("the second server ended with %v, and the ready file has %v: want a refusal, and the file", refusal, err)
+		}
+	})
+	if _, gone := os.Stat(filepath.Join(data, "ready")); err != nil || gone == nil {
+		t.Errorf("the first server ended with %v: want no error, and no ready file", err)
+	}
+}
