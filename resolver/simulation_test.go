@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/api"
@@ -95,7 +96,7 @@ func (r *run) start() {
 		return
 	}
 
-	config := api.ResolverConfig{Resolver: r.resolver, NodeTimeout: resolverserver.DefaultNodeTimeout}
+	config := api.ResolverConfig{Resolver: r.resolver, NodeTimeout: setting.WithDefaults(resolverserver.Config{}).NodeTimeout}
 	server := rogue.Must(api.NewResolver(api.Config{}, config, slog.New(slog.DiscardHandler)))
 	r.Cleanup(server.Close)
 	r.url = memnet.Serve(r.T, server.Handler()).URL
@@ -132,7 +133,7 @@ func (r *run) options() (o resolver.Options) {
 	switch r.frontEnd {
 	case httpServer:
 		o = resolver.Options{Backoff: true, MaxStale: resolver.LongestStale,
-			Silence: resolverserver.DefaultNodeTimeout, Timeout: resolver.GenerousTimeout}
+			Silence: setting.WithDefaults(resolverserver.Config{}).NodeTimeout, Timeout: resolver.GenerousTimeout}
 	case command:
 		o = resolver.Options{Backoff: true, Refresh: -1, Timeout: client.DefaultTimeout}
 	}

@@ -37,7 +37,7 @@ type Config struct {
 	Kinds     []grant.LinkKind
 	Assurance grant.Assurance
 	Life      registry.Days // an attestation's lifetime
-	Wallets   []string      // the allowed redirect URLs, in addition to loopback
+	Wallets   []string      `flag:"wallet-url" arg:"URL" help:"URL of each browser wallet allowed to receive links; loopback is always allowed"`
 	Provider  Provider
 	Accounts  *Accounts
 

@@ -20,20 +20,19 @@ import (
 
 // Provider is the OpenID Connect identity provider at which the attestor's customers log in.
 type Provider struct {
-	Issuer, ClientID, Secret string
-	Client                   *http.Client // must have a timeout
+	Issuer          string   `flag:"oidc-issuer" arg:"URL" help:"URL of your OpenID Connect provider"`
+	ClientID        string   `flag:"oidc-client-id" help:"the attestor's client ID at the provider"`
+	KeyID           string   `flag:"oidc-client-key-id" help:"kid of --oidc-client-key at the provider (default: its thumbprint)"`
+	Push            bool     `flag:"oidc-push" help:"use pushed authorization requests (default: if the provider requires them of all clients)"`
+	RequireVerified bool     `flag:"oidc-require-verified" help:"attest a number or an e-mail address only if the provider's NAME_verified is true; turn it off for a provider that verifies them all, but sends no such flag"`
+	Scopes          []string `flag:"oidc-scope" help:"scopes to request besides openid (default: profile, phone or address, depending on the kind)"`
+	Levels          []string `flag:"oidc-acr" help:"require one of these acr values (default: accept any login)"`
 
-	CurrentSecret func() string // overrides Secret, for a secret that can change; may be nil
-
-	Key   crypto.Signer // for private_key_jwt, in place of Secret: RSA, P-256 or Ed25519
-	KeyID string        // its kid, if that is not its thumbprint
-	Push  bool          // push authorization requests even if the identity provider does not require it
-
-	RequireVerified bool // accept a phone number or e-mail address only with NAME_verified: true
-
-	Scopes []string          // overrides the standard scopes of the link's kind
-	Levels []string          // the accepted acr values; empty accepts any
-	Names  map[string]string // maps our claim names to the identity provider's, where they differ
+	Client        *http.Client // must have a timeout
+	Secret        string
+	CurrentSecret func() string     // overrides Secret, for a secret that can change; may be nil
+	Key           crypto.Signer     // for private_key_jwt, in place of Secret: RSA, P-256 or Ed25519
+	Names         map[string]string // maps our claim names to the identity provider's, where they differ
 }
 
 func (p Provider) secret() string {

@@ -39,11 +39,13 @@ type Config struct {
 	// it could list.
 	Providers func(context.Context) ([]registry.ID, error)
 
-	Poll       time.Duration // how often the gates are polled for receipts
-	Wait       time.Duration // how long unreadable answers can delay a table, from the first attempt to publish it
-	MaxMembers int           // per gate
-	Log        *slog.Logger
-	Now        func() time.Time
+	// Wait counts from the first attempt to publish a table.
+	Poll       time.Duration `default:"15m" min:"1s" max:"24h" help:"how often to poll vaults for members who joined or left: 1s to 24h"`
+	Wait       time.Duration `default:"6h" max:"168h" help:"how long a table waits for an unreachable vault: 0 to 168h"`
+	MaxMembers int           `default:"100000" min:"1" help:"maximum members per vault; no table is published while a vault exceeds it"`
+
+	Log *slog.Logger
+	Now func() time.Time
 }
 
 // Coalition is safe for concurrent use.

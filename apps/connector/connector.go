@@ -29,13 +29,14 @@ import (
 
 // Settings are what the company chooses.
 type Settings struct {
-	URL          string // the issuer, on the accredited domain
-	Epoch        uint64 // see login.Config
+	URL   string        `arg:"URL" help:"issuer URL, where browsers reach --http on your accredited domain; may include a path"`
+	Epoch uint64        `default:"1" help:"the company's epoch; after a sale, sign-ins fail until the new owner raises it"`
+	Poll  time.Duration `min:"1s" max:"24h" help:"how often to poll each vault, in case a notification is lost: 1s to 24h"`
+
 	Scopes       login.Scopes
 	Applications []customers.Application
 	Wallets      []login.Wallet
 	Offers       []news.Offer
-	Poll         time.Duration // default: news.DefaultPoll
 }
 
 // Outage is the maximum age of a proof that reads accept while its registry is unreachable. A gate has the

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/apps/gate/upstream"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/registry"
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -28,6 +28,8 @@ import (
 // Config has the settings of a Gate. Provider, Key, Trust, Rows, and Blobs or Upstream are required. The zero
 // value of any other field means its default.
 type Config struct {
+	Settings
+
 	// Provider is the organisation that runs the vault. The first endpoint in its record is the gate's base URL
 	// (its OAuth issuer).
 	Provider registry.ID
@@ -42,10 +44,6 @@ type Config struct {
 	// Resolver.Timeout, a node may be silent for 3 s (10 s if it is slow), and take resolver.GenerousTimeout in all.
 	Trust    resolver.Trust
 	Resolver resolver.Options
-
-	// Outage is the maximum age of a proof under which a grant still allows reading, while a country's registry is
-	// unreachable. Default 1 hour; 5 minutes to 12 hours.
-	Outage time.Duration
 
 	// Rows stores the gate's state. File contents go to Blobs, or to the existing server Upstream. The gate closes none of
 	// them.
@@ -77,28 +75,6 @@ type Config struct {
 	// evidence of that, or "". It may be nil.
 	SignOfPast func(context.Context) string
 
-	// Invitations lets only passports with an invitation become customers.
-	Invitations bool
-
-	// Price and Terms are published in the gate's metadata, and wallets show them when a person chooses a vault. Price is
-	// "free", or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
-	Price, Terms string
-
-	// KeepGrants is how long after its expiry a grant is kept, with its receipts. At least a day. Default: forever.
-	KeepGrants time.Duration
-
-	// ScrubEvery is how often the gate reads and checks all files. It sets its pace by their number and size. Default 7 days;
-	// at least a day.
-	ScrubEvery time.Duration
-
-	// ReadOnly is for the time in which the provider copies the store with Migrate. The gate then accepts only the writes
-	// that also go to the journal, from which the copy gets them. Holders can read and revoke. A company's read is rejected
-	// if it needs a new receipt.
-	ReadOnly bool
-
-	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations by polling.
-	NoNotices bool
-
 	// NoticeTransport sends notices to the domains of companies. The default is fetch.NewTransport(nil), which allows only
 	// https and public addresses. If provider and company are in test countries, http://localhost:PORT is always allowed.
 	NoticeTransport http.RoundTripper
@@ -106,8 +82,6 @@ type Config struct {
 	// HasRoom reports whether uploads may go on. Use it to keep disk space free for receipts and revocations.
 	// Default: always.
 	HasRoom func() bool
-
-	Limits Limits
 
 	// TrustedProxies are the networks whose X-Forwarded-For header is trusted. LimitLoopback applies the per-address rate
 	// limits to clients on this machine, too.
@@ -122,35 +96,60 @@ type Config struct {
 	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
 }
 
+// Settings are the part of Config that an operator sets directly.
+type Settings struct {
+	Limits
+
+	// Outage is the maximum age of a proof under which a grant still allows reading, while a country's registry is
+	// unreachable. The maximum is well below KeepKeys, so that whatever can be read can be revoked.
+	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
+
+	// Invitations lets only passports with an invitation become customers.
+	Invitations bool `help:"require a code from dcann gate invite for new customers"`
+
+	// Price and Terms are published in the gate's metadata, and wallets show them when a person chooses a vault. Price is
+	// "free", or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
+	Price string `help:"the price that wallets show, such as free, \"2.50 EUR/month\" or \"20 EUR/year\""`
+	Terms string `help:"https URL of your terms for customers, which wallets link to"`
+
+	// KeepGrants is how long after its expiry a grant is kept, with its receipts.
+	KeepGrants time.Duration `min:"24h" never:"0s" help:"delete a grant and its receipts this long after it expires, such as 8760h for a year (default never: keep them permanently)"`
+
+	// ScrubEvery is how often the gate reads and checks all files. It sets its pace by their number and size.
+	ScrubEvery time.Duration `flag:"scrub-files-every" default:"7d" min:"24h" help:"how often to read and verify all files: at least 24h"`
+
+	// ReadOnly is for the time in which the provider copies the store with Migrate. The gate then accepts only the writes
+	// that also go to the journal, from which the copy gets them. Holders can read and revoke. A company's read is rejected
+	// if it needs a new receipt.
+	ReadOnly bool `help:"reject writes during a migration to another store; holders can still read and revoke"`
+
+	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations by polling.
+	NoNotices bool `help:"do not notify companies: they must poll for revocations and changes"`
+}
+
 // Limits bound what one passport, one grant or one IP address may use. A place is the folder of one strand of a holder's
-// data, and to deposit a grant is to upload it to the gate. A field that is 0 takes its value from DefaultLimits.
+// data, and to deposit a grant is to upload it to the gate. A field that is 0 has its default.
 type Limits struct {
 	// Per passport. Live data and the trash together may be twice as much. With an upstream, the gate does not enforce Files
 	// and Bytes.
-	Places, Files, Bytes int64
+	Places int64 `flag:"max-places" default:"64" min:"1" help:"maximum places per passport"`
+	Files  int64 `flag:"max-files" default:"100000" min:"1" help:"maximum files per passport"`
+	Bytes  int64 `flag:"max-bytes" default:"10GiB" min:"1B" setting:"size" help:"storage quota per passport, in bytes or as 512MiB"`
 
-	Grants   int64 // live grants per passport
-	Deposits int64 // grants deposited per passport and day
+	Grants    int64 `flag:"max-grants" default:"1000" min:"1" help:"maximum live grants per passport"`
+	Deposits  int64 `flag:"max-deposits" default:"2000" min:"1" help:"maximum new grants per passport per day"`
+	FileBytes int64 `flag:"max-file-bytes" default:"4GiB" min:"1B" setting:"size" help:"maximum file size"`
 
-	FileBytes int64 // per file
+	// Per grant, over its lifetime.
+	AppendFiles int64 `flag:"max-append-files" default:"1000" min:"1" help:"maximum files that a company can append per grant"`
+	AppendBytes int64 `flag:"max-append-bytes" default:"100MiB" min:"1B" setting:"size" help:"maximum bytes that a company can append per grant"`
 
-	AppendFiles, AppendBytes int64 // per grant, over its lifetime
-
-	RequestsPerSecond float64 // per address; negative for no limit
-	LookupsPerSecond  float64 // requests per address that make the gate query a registry; negative for no limit
-}
-
-// DefaultLimits returns the limits of a gate that has no others.
-func DefaultLimits() Limits {
-	return Limits{Places: registry.MaxStrands, Files: 100_000, Bytes: 10 << 30, Grants: 1000, Deposits: 2000, FileBytes: 4 << 30,
-		AppendFiles: 1000, AppendBytes: 100 << 20, RequestsPerSecond: 1000, LookupsPerSecond: 5}
+	RequestsPerSecond float64 `default:"1000" never:"-1" setting:"rate" help:"rate limit per client address, or never to disable"`
+	LookupsPerSecond  float64 `default:"5" never:"-1" setting:"rate" help:"rate limit per client address for requests that cause a registry lookup, or never to disable"`
 }
 
 // Lifetimes and maximum ages.
 const (
-	DefaultOutage     = time.Hour
-	DefaultScrubEvery = 7 * day
-
 	// TokenLife is 5 minutes.
 	TokenLife = tokens.Life
 	// KeepDeleted is the time in the trash, 4 days. It outlasts the three days that a holder has to recover a stolen passport.
@@ -158,8 +157,7 @@ const (
 	// KeepKeys is a day. While a registry is unreachable, its last proof lets a client revoke and list for that long.
 	KeepKeys = tokens.KeepKeys
 
-	day       = 24 * time.Hour
-	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked
+	day = 24 * time.Hour
 )
 
 // complete validates c, and fills in the defaults.
@@ -168,21 +166,14 @@ func (c *Config) complete() error {
 		return fmt.Errorf("provider: %w", err)
 	}
 
-	c.Outage = cmp.Or(c.Outage, DefaultOutage)
-	c.ScrubEvery = cmp.Or(c.ScrubEvery, DefaultScrubEvery)
+	c.Settings = setting.WithDefaults(c.Settings)
 	switch {
 	case c.Key == nil || c.Trust == nil || c.Rows == nil:
 		return errors.New("gate.Config needs the fields Key, Trust and Rows")
 	case (c.Blobs == nil) == (c.Upstream == nil):
 		return errors.New("gate.Config needs either the field Blobs or Upstream")
-	case c.KeepGrants != 0 && c.KeepGrants < day:
-		return fmt.Errorf("gate.Config.KeepGrants is %s: expected at least %s, or 0 to keep grants forever", c.KeepGrants, day)
-	case c.ScrubEvery < day:
-		return fmt.Errorf("gate.Config.ScrubEvery is %s: expected at least %s", c.ScrubEvery, day)
-	case c.Outage < parties.MaxProofAge || c.Outage > maxOutage:
-		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, parties.MaxProofAge, maxOutage)
 	}
-	if err := CheckOffer(c.Price, c.Terms); err != nil {
+	if err := c.Validate(); err != nil {
 		return err
 	}
 
@@ -215,7 +206,7 @@ func (c *Config) complete() error {
 		return fmt.Errorf("the time in --accept-loss is in the future: expected a time up to %s",
 			r.Now().UTC().Format(time.RFC3339))
 	}
-	return c.Limits.complete()
+	return nil
 }
 
 var (
@@ -223,37 +214,18 @@ var (
 	termsForm = regexp.MustCompile(`^(https://[a-z0-9][a-z0-9.:-]*([/?#][!#-;=?-\[\]-~]{0,255})?)?$`)
 )
 
-// CheckOffer validates the syntax of Config.Price and Config.Terms. Both may be empty.
-func CheckOffer(price, terms string) error {
+// Validate applies no defaults, so it refuses a limit of 0, which means "none" or "no limit" to people.
+func (s Settings) Validate() error {
+	largest := max(s.Places, s.Files, s.Bytes, s.Grants, s.Deposits, s.FileBytes, s.AppendFiles, s.AppendBytes)
 	switch {
-	case !priceForm.MatchString(price):
-		return fmt.Errorf(`price is %q: expected free, or such as "2.50 EUR/month" or "20 EUR/year"`, price)
-	case !termsForm.MatchString(terms):
-		return fmt.Errorf("the setting 'terms' is %q: expected a URL such as https://vault.example/terms", terms)
+	case !priceForm.MatchString(s.Price):
+		return fmt.Errorf(`price is %q: expected free, or such as "2.50 EUR/month" or "20 EUR/year"`, s.Price)
+	case !termsForm.MatchString(s.Terms):
+		return fmt.Errorf("the setting 'terms' is %q: expected a URL such as https://vault.example/terms", s.Terms)
+	case largest > 1<<60:
+		return fmt.Errorf("a limit in the gate's settings is %d: expected 1 to 2^60", largest)
 	}
-	return nil
-}
-
-func (l *Limits) complete() error {
-	d := DefaultLimits()
-	l.Places = cmp.Or(l.Places, d.Places)
-	l.Files = cmp.Or(l.Files, d.Files)
-	l.Bytes = cmp.Or(l.Bytes, d.Bytes)
-	l.Grants = cmp.Or(l.Grants, d.Grants)
-	l.Deposits = cmp.Or(l.Deposits, d.Deposits)
-	l.FileBytes = cmp.Or(l.FileBytes, d.FileBytes)
-	l.AppendFiles = cmp.Or(l.AppendFiles, d.AppendFiles)
-	l.AppendBytes = cmp.Or(l.AppendBytes, d.AppendBytes)
-	l.RequestsPerSecond = cmp.Or(l.RequestsPerSecond, d.RequestsPerSecond)
-	l.LookupsPerSecond = cmp.Or(l.LookupsPerSecond, d.LookupsPerSecond)
-
-	all := []int64{l.Places, l.Files, l.Bytes, l.Grants, l.Deposits, l.FileBytes, l.AppendFiles, l.AppendBytes}
-	for _, n := range all {
-		if n < 0 || n > 1<<60 {
-			return fmt.Errorf("a limit in the gate's settings is %d: expected 1 to 2^60", n)
-		}
-	}
-	return nil
+	return setting.Validate(s)
 }
 
 // quota returns the limits on what one customer stores.

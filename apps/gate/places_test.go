@@ -17,8 +17,10 @@ import (
 	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/dir"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -371,7 +373,7 @@ func TestInvitations(t *testing.T) {
 }
 
 // Both are optional. A price is "free" or an amount with currency and period, and the terms are a plain HTTPS URL.
-func TestCheckOfferValidatesPriceAndTerms(t *testing.T) {
+func TestSettingsValidatePriceAndTerms(t *testing.T) {
 	for _, c := range []struct{ price, terms, fault string }{
 		{price: "", terms: "", fault: ""},
 		{price: "free", terms: "https://vault.example", fault: ""},
@@ -383,12 +385,12 @@ func TestCheckOfferValidatesPriceAndTerms(t *testing.T) {
 		{price: "", terms: "https://me@vault.example/", fault: "terms"},
 		{price: "", terms: "https://vault.example/a b", fault: "terms"},
 	} {
-		err := gate.CheckOffer(c.price, c.terms)
+		err := setting.WithDefaults(gate.Settings{Price: c.price, Terms: c.terms}).Validate()
 		if c.fault == "" && err != nil {
-			t.Errorf("CheckOffer(%q, %q) = %v, want nil", c.price, c.terms, err)
+			t.Errorf("price %q, terms %q: got %v, want nil", c.price, c.terms, err)
 		}
 		if c.fault != "" && !strings.Contains(fmt.Sprint(err), c.fault) {
-			t.Errorf("CheckOffer(%q, %q) = %v, want an error about the %s", c.price, c.terms, err, c.fault)
+			t.Errorf("price %q, terms %q: got %v, want an error about the %s", c.price, c.terms, err, c.fault)
 		}
 	}
 }
@@ -432,4 +434,16 @@ func TestProviderAddsBlocksAndRemovesPlaces(t *testing.T) {
 		s.noError(g.RemovePlace(ctx, gone[0].Path))
 		s.equal("deleted", s.places(gate.PlaceFilter{Passport: bob.ID})[0].Deleted, true)
 	})
+}
+
+// A tag cannot refer to a constant, so this test ties the two together.
+func TestSettingsFitTheRegistrysLimits(t *testing.T) {
+	s := setting.WithDefaults(gate.Settings{Outage: proof.MaxAge})
+	if err := s.Validate(); err != nil || s.Places != registry.MaxStrands {
+		t.Errorf("got %d places and %v, want %d places, and an outage of proof.MaxAge to be valid", s.Places, err, registry.MaxStrands)
+	}
+	s.Outage--
+	if s.Validate() == nil {
+		t.Error("an outage below proof.MaxAge is accepted")
+	}
 }

@@ -31,20 +31,21 @@ type Service struct {
 
 // Config has the settings of a Service.
 type Config struct {
-	Data            string // the directory to lock
-	HTTP            string // host:port; without it, the service does not listen
-	TLSCert, TLSKey string // PEM files; both or neither
+	Data string // the directory to lock
+	HTTP string // host:port; without it, the service does not listen
+
+	TLSCert string `setting:"path" help:"PEM certificate for HTTPS; reloaded when it changes"`
+	TLSKey  string `setting:"path" help:"PEM private key for --tls-cert"`
 
 	// TrustedProxies may have any number of connections. So may this machine, unless LimitLoopback is set.
 	TrustedProxies []netip.Prefix
-	LimitLoopback  bool
+	LimitLoopback  bool `help:"apply the per-address rate limits to loopback clients too"`
 
 	// Public allows as many connections and requests as a node does. The handler must then bound its own
 	// memory.
 	Public bool
 
-	// Grace is how long the requests under way may take to end at a stop.
-	Grace time.Duration
+	Grace time.Duration `flag:"shutdown-grace" min:"0s" max:"1h" help:"how long to wait for in-flight requests at shutdown"`
 
 	// OnLock is called once the directory is locked. It may be nil.
 	OnLock func() error

@@ -30,11 +30,11 @@ type Field struct {
 // wordBreak matches the letters on both sides of a break between two words of a Go name.
 var wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])`)
 
-// Fields returns the fields that have the tag help or setting, in the order of their declaration.
+// Fields returns the fields that have the tag help, default or setting, in the order of their declaration.
 func Fields(settings any) (all []Field) {
 	value := reflect.Indirect(reflect.ValueOf(settings))
 	for _, field := range reflect.VisibleFields(value.Type()) {
-		if field.Tag.Get("help") == "" && field.Tag.Get("setting") == "" {
+		if cmp.Or(field.Tag.Get("help"), field.Tag.Get("default"), field.Tag.Get("setting")) == "" {
 			continue
 		}
 		name := strings.ToLower(wordBreak.ReplaceAllString(field.Name, "$1$3-$2$4"))

@@ -17,7 +17,7 @@ import (
 // wallet has one of them in flight. Compare it with BenchmarkBareRaft.
 func BenchmarkSubmit(b *testing.B) {
 	const wallets = 256
-	for _, pipeline := range []int{1, 2, DefaultPipeline, 16} {
+	for _, pipeline := range []int{1, 2, defaults.Pipeline, 16} {
 		b.Run(fmt.Sprintf("pipeline-%d", pipeline), func(b *testing.B) {
 			ops := make([]*registry.Operation, b.N)
 			sign(ops)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,17 +26,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The defaults of Config.
 const (
-	DefaultPipeline       = 4
-	DefaultProposeTimeout = 10 * time.Second
-	DefaultLeaseTimeout   = 400 * time.Millisecond
-	DefaultFlushInterval  = 10 * time.Second
-	DefaultFlushBytes     = 16 << 20
-	DefaultLogStall       = 10 * time.Second
-	DefaultLeaderWait     = 2 * time.Second
-	DefaultMaxUnsealed    = 8192
-	DefaultCompareEvery   = time.Minute
+	// DefaultLeaseTimeout is the default of Config.LeaseTimeout, unless ElectionTimeout is shorter.
+	DefaultLeaseTimeout = 400 * time.Millisecond
 
 	// MaxContactAge is the greatest age of a node's state at which the node still answers bounded reads.
 	MaxContactAge = registry.MaxStaleness
@@ -97,7 +90,7 @@ type Config struct {
 	Name string
 
 	// Pipeline is how many batches may be in flight at once, under a heavy load. One more is being filled meanwhile.
-	Pipeline int
+	Pipeline int `default:"4"`
 
 	// BatchCommands and BatchBytes bound one batch, and so each Raft entry. They are at most state.MaxCommands
 	// and state.MaxBatchBytes.
@@ -105,7 +98,7 @@ type Config struct {
 
 	// ProposeTimeout is how long a submission waits for its outcome before it returns Unavailable, if its
 	// context has no earlier deadline. It bounds ReadIndex too.
-	ProposeTimeout time.Duration
+	ProposeTimeout time.Duration `default:"10s"`
 
 	// LeaseTimeout is how long a leader leads without hearing from a majority. It is at most
 	// ElectionTimeout. Above MaxLeaseTimeout, a node answers bounded reads only if it is the only voter.
@@ -114,8 +107,8 @@ type Config struct {
 
 	// FlushInterval and FlushBytes (of applied log) bound what is replayed after a crash. The state keeps no
 	// log of its own, so entries that it had not flushed are applied again.
-	FlushInterval time.Duration
-	FlushBytes    int64
+	FlushInterval time.Duration `default:"10s"`
+	FlushBytes    int64         `default:"16MiB" setting:"size"`
 
 	// ScrubEvery turns on the periodic removal of erased data from the files. It is the shortest time between two passes over
 	// the state's tables. Younger Raft entries stay in the log, within LogBytes. 0: only Cluster.Scrub removes such data.
@@ -131,7 +124,7 @@ type Config struct {
 	// LogStall is how long one write to the log may take. A leader whose disk hangs still sends heartbeats,
 	// so no other node would stand for election. If there are other voters, the node therefore stops (see
 	// Cluster.Done).
-	LogStall time.Duration
+	LogStall time.Duration `default:"10s"`
 
 	// TransferStall is how long Raft may refuse writes because of a leadership transfer that does not end.
 	// After that, the node stops, because only a restart helps. Default: six times ElectionTimeout. Raft
@@ -164,7 +157,7 @@ type Config struct {
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is in progress may take longer.
-	LeaderWait time.Duration
+	LeaderWait time.Duration `default:"2s"`
 
 	// Net connects this node to the others. nil: this node is alone, and the only voter for as long as Net is
 	// nil.
@@ -190,7 +183,7 @@ type Config struct {
 	Replica bool
 
 	// CompareEvery is how often a leader compares the states of all members.
-	CompareEvery time.Duration
+	CompareEvery time.Duration `default:"1m"`
 
 	// LogSigner signs the checkpoints of the log. nil: nothing is published while this node leads.
 	LogSigner *logsigner.Signer
@@ -203,7 +196,7 @@ type Config struct {
 
 	// MaxUnsealed ends that wait early: once so many new journal entries are waiting, the checkpoint is abandoned
 	// for the next seal. That seal adds all of them to the Merkle map, and blocks writes meanwhile.
-	MaxUnsealed uint64
+	MaxUnsealed uint64 `default:"8192"`
 
 	// Zone returns the version of the root zone that this node has verified, or zero, and whether that zone
 	// lists logKey. A leader logs only a zone that lists its own log's key. nil: the node follows no zone.
@@ -238,28 +231,19 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Settings = setting.WithDefaults(c.Settings)
-	setDefault(&c.Pipeline, DefaultPipeline)
-	setDefault(&c.BatchCommands, state.MaxCommands)
-	setDefault(&c.BatchBytes, state.MaxBatchBytes)
-	setDefault(&c.ProposeTimeout, DefaultProposeTimeout)
-	setDefault(&c.LeaderWait, DefaultLeaderWait)
+	c = setting.WithDefaults(c)
+	c.QuorumWait = cmp.Or(c.QuorumWait, logsigner.QuorumWait)
+	c.BatchCommands = cmp.Or(c.BatchCommands, state.MaxCommands)
+	c.BatchBytes = cmp.Or(c.BatchBytes, state.MaxBatchBytes)
 
 	// The defaults of the other timeouts depend on ElectionTimeout.
-	setDefault(&c.LeaseTimeout, min(DefaultLeaseTimeout, c.ElectionTimeout))
-	setDefault(&c.TransferStall, 6*c.ElectionTimeout)
-	setDefault(&c.ReportWait, max(10*c.ElectionTimeout, 10*report.Interval))
-	setDefault(&c.FoundingWait, max(5*c.ElectionTimeout, 2500*time.Millisecond))
+	c.LeaseTimeout = cmp.Or(c.LeaseTimeout, min(DefaultLeaseTimeout, c.ElectionTimeout))
+	c.TransferStall = cmp.Or(c.TransferStall, 6*c.ElectionTimeout)
+	c.ReportWait = cmp.Or(c.ReportWait, max(10*c.ElectionTimeout, 10*report.Interval))
+	c.FoundingWait = cmp.Or(c.FoundingWait, max(5*c.ElectionTimeout, 2500*time.Millisecond))
 
-	setDefault(&c.FlushInterval, DefaultFlushInterval)
-	setDefault(&c.FlushBytes, DefaultFlushBytes)
-	setDefault(&c.LogStall, DefaultLogStall)
-	setDefault(&c.EraseWithin, 3*c.ScrubEvery)
-	setDefault(&c.RewriteEvery, c.EraseWithin/3)
-
-	setDefault(&c.CompareEvery, DefaultCompareEvery)
-	setDefault(&c.QuorumWait, logsigner.QuorumWait)
-	setDefault(&c.MaxUnsealed, DefaultMaxUnsealed)
+	c.EraseWithin = cmp.Or(c.EraseWithin, 3*c.ScrubEvery)
+	c.RewriteEvery = cmp.Or(c.RewriteEvery, c.EraseWithin/3)
 
 	if c.OnWait == nil {
 		c.OnWait = func(error) {}
@@ -299,14 +283,6 @@ func (c Config) beginConfig() startup.Config {
 		HeartbeatTimeout: c.ElectionTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
 		FoundingRequested: c.FoundingRequested,
 		OnWait:            c.OnWait, OpenLog: c.OpenLog,
-	}
-}
-
-// setDefault sets a field to value if it is zero.
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
 	}
 }
 

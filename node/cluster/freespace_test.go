@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// defaults are the settings of a node that sets none.
-var defaults = Config{}.withDefaults().Settings
+// defaults is the configuration of a node that sets none.
+var defaults = Config{}.withDefaults()
 
 // Below its reserve a node refuses writes, and answers reads.
 func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {

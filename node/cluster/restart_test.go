@@ -226,8 +226,8 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		time.Sleep(DefaultFlushInterval / 2) // virtual time
-		if err := n.st.Flush(); err != nil { // as Pebble does when a memtable is full
+		time.Sleep(defaults.FlushInterval / 2) // virtual time
+		if err := n.st.Flush(); err != nil {   // as Pebble does when a memtable is full
 			t.Fatal(err)
 		}
 
@@ -240,8 +240,8 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 			durable, err := n.st.DurableIndex()
 			return err == nil && durable >= applied
 		})
-		if after := time.Since(flushedAt); after < DefaultFlushInterval || after > DefaultFlushInterval+3*time.Second {
-			t.Errorf("the next flush came after %v, want %v", after, DefaultFlushInterval)
+		if after := time.Since(flushedAt); after < defaults.FlushInterval || after > defaults.FlushInterval+3*time.Second {
+			t.Errorf("the next flush came after %v, want %v", after, defaults.FlushInterval)
 		}
 	})
 }

@@ -32,6 +32,7 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -42,10 +43,9 @@ import (
 
 // Config has the settings of a Server. A zero duration or number means its default.
 type Config struct {
-	Data        string            // the directory; the caller has locked it
-	Zone        federation.Config // Dir is ignored; Now is also the resolver's clock
-	ZoneRefresh time.Duration
-	Trust       *proof.Trust // for the countries that it lists, overrides which signers the root zone requires; can be nil
+	Data  string            // the directory; the caller has locked it
+	Zone  federation.Config // Dir is ignored; Now is also the resolver's clock
+	Trust *proof.Trust      // for the countries that it lists, overrides which signers the root zone requires; can be nil
 
 	// CurrentTrust replaces Trust if that can change. It must return the same pointer until it does. It may be nil.
 	CurrentTrust func() *proof.Trust
@@ -55,26 +55,27 @@ type Config struct {
 	Pinned resolver.Trust
 
 	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
-	MinFree uint64
+	// The default leaves room for a flush and a compaction.
+	MinFree uint64 `default:"256MiB" setting:"size" help:"stop fetching new proofs when free disk space falls below this, in bytes or as 256MiB"`
 
-	// These are as in resolver.Options. NodeTimeout is its Silence. Default: DefaultNodeTimeout. MaxStale is a day by default, but
-	// then five minutes for key sets and DID documents.
-	Refresh, MaxStale, NodeTimeout time.Duration
-	Follow                         []registry.Country
-	FollowAll                      bool // replaces Follow by all that Server.Countries lists
+	ZoneRefresh time.Duration `min:"1s" max:"1h" help:"root zone refresh interval: 1s to 1h"`
 
-	HTTP            api.Config    // without Metrics; its Checks must include Server.Checks, which is the default
-	Deadline        time.Duration // see api.ResolverConfig
-	MissesPerSecond int           // see api.ResolverConfig
+	// These are as in resolver.Options. NodeTimeout is its Silence, and by default leaves time for a second node within Deadline.
+	Refresh     time.Duration `min:"1s" max:"5m" help:"how long a result is cached: 1s to 5m"`
+	MaxStale    time.Duration `min:"5m" max:"24h" help:"maximum age of a cached result while its country is unreachable: 5m to 24h (default: 24h, but 5m for key sets and DID documents)"`
+	NodeTimeout time.Duration `default:"2s" min:"100ms" max:"1m" help:"how long a node may send nothing: 100ms to 1m. A slow node gets up to five times as long, within 10s"`
+	Follow      []registry.Country
+	FollowAll   bool // replaces Follow by all that Server.Countries lists
+
+	HTTP api.Config // without Metrics
+
+	// These are as in api.ResolverConfig.
+	Role            string
+	Deadline        time.Duration `min:"100ms" max:"20s" help:"how long a lookup waits for registries, and a batch for an unresponsive one: 100ms to 20s"`
+	MissesPerSecond int           `never:"-1" help:"cache misses per client address, or never to disable. Bursts can be 120 times as large. One identifier gets a tenth of both limits"`
 }
 
 func (c Config) follows() bool { return c.FollowAll || len(c.Follow) > 0 }
-
-// DefaultMinFree leaves room for a flush and a compaction.
-const DefaultMinFree = 256 << 20
-
-// DefaultNodeTimeout is how long a node may be silent by default. It leaves time for a second node within api.DefaultDeadline.
-const DefaultNodeTimeout = 2 * time.Second
 
 // Server is a validating resolver. Call Open, then Run while it serves requests, then Close.
 type Server struct {
@@ -100,7 +101,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.HTTP.Metrics = prometheus.NewRegistry()
 	maxUnmarkedAge := c.MaxStale // 0 selects the shorter default of package api
 	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
-	c.NodeTimeout = cmp.Or(c.NodeTimeout, DefaultNodeTimeout)
+	c = setting.WithDefaults(c)
 	if c.Zone.Now == nil {
 		c.Zone.Now = time.Now
 	}
@@ -117,7 +118,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.store, err = openStore(c.Data, cmp.Or(c.MinFree, DefaultMinFree), c.Zone.Now, log); err != nil {
+	if s.store, err = openStore(c.Data, c.MinFree, c.Zone.Now, log); err != nil {
 		return nil, err
 	}
 

@@ -66,7 +66,7 @@ type fixture struct {
 
 // unlimited turns off a gate's rate limits.
 func unlimited(c *gate.Config) {
-	c.Limits = gate.DefaultLimits()
+	c.Limits = gate.Limits{}
 	c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
 }
 

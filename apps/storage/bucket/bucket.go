@@ -25,12 +25,12 @@ import (
 type Options struct {
 	// Endpoint is the server's URL, such as https://s3.example. The default is AWS_ENDPOINT_URL_S3, then
 	// AWS_ENDPOINT_URL, then Amazon S3.
-	Endpoint string
+	Endpoint string `flag:"bucket-endpoint" help:"URL of the bucket's S3 server (default AWS_ENDPOINT_URL, or Amazon S3)"`
 	// Region defaults to AWS_REGION, then AWS_DEFAULT_REGION, then the region that the server reports.
-	Region string
+	Region string `flag:"bucket-region" help:"region of the bucket (default AWS_REGION)"`
 	// InstanceCredentials allows, as a last resort, the role of this machine, container or pod. That asks the
 	// cloud's metadata service.
-	InstanceCredentials bool
+	InstanceCredentials bool `flag:"bucket-instance-role" help:"if no credentials are set, get this machine's from the cloud metadata service"`
 	// TempDir is where an upload buffers its current part of up to 8 MiB, when other uploads use all 64 MiB of the memory
 	// buffers. The default is os.TempDir.
 	TempDir string

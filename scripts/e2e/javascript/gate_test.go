@@ -50,7 +50,7 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(func(c *gate.Config) {
-		c.Limits = gate.DefaultLimits()
+		c.Limits = gate.Limits{}
 		c.Limits.RequestsPerSecond = -1 // no limit
 	})
 	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateFixtureJSON(t, w, vault, ""), t.TempDir())
@@ -63,7 +63,7 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(func(c *gate.Config) {
-		c.Limits = gate.DefaultLimits()
+		c.Limits = gate.Limits{}
 		c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1 // no limits
 	})
 

@@ -22,10 +22,13 @@ func Bind(flags *pflag.FlagSet, settings any, only ...string) {
 	}
 }
 
-// BindField sets a field to its default, and adds its flag.
+// BindField sets a field to its default, and adds its flag. A field without help gets none.
 func BindField(flags *pflag.FlagSet, field setting.Field) {
 	field.ApplyDefault()
 	name, help := field.Name, field.Tag.Get("help")
+	if help == "" {
+		return
+	}
 	if arg := field.Tag.Get("arg"); arg != "" {
 		help = strings.Replace(help, arg, "`"+arg+"`", 1) // for pflag; a tag cannot contain backquotes
 	}

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"cmp"
 	"net"
 	"path/filepath"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -35,7 +35,7 @@ func (o *Organisation) add(s *Settings) {
 	f.StringVar(&o.Contact, "contact", "", "public e-mail address for the registry operator's questions about your accreditation")
 	f.StringVar(&o.admin, "admin", "", "admin socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
 	f.StringVar(&o.Monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
-	f.BoolVar(&s.Service.LimitLoopback, "limit-loopback", false, "apply the per-address rate limits to loopback clients too")
+	Bind(f, &s.Service, "limit-loopback")
 	Annotate(f, IsSocket, "admin")
 	Annotate(f, IsKey, "sign-key")
 }
@@ -55,7 +55,10 @@ func (o *Organisation) check(s *Settings) error {
 	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
 		return program.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}
-	return cmp.Or(s.checkSocket(), o.Registries.check())
+	if err := setting.Validate(o.Registries); err != nil {
+		return program.Usage(err)
+	}
+	return s.checkSocket()
 }
 
 // Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.

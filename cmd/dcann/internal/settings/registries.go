@@ -25,11 +25,13 @@ const caUsage = "PEM `file` of CA certificates for outgoing connections (default
 
 // RegistrySettings say which registries the server of an organisation believes.
 type RegistrySettings struct {
-	trust, ca            string
-	proxyAll, byName     bool
-	nodes                []string
-	zone                 program.ZoneFlags
-	ZoneRefresh, Refresh time.Duration
+	trust, ca        string
+	proxyAll, byName bool
+	nodes            []string
+	zone             program.ZoneFlags
+
+	ZoneRefresh time.Duration `min:"1s" max:"1h" help:"root zone refresh interval: 1s to 1h"`
+	Refresh     time.Duration `min:"1s" max:"5m" help:"how long a verified record is cached: 1s to 5m"`
 }
 
 func (s *RegistrySettings) add(f *pflag.FlagSet) {
@@ -40,15 +42,10 @@ func (s *RegistrySettings) add(f *pflag.FlagSet) {
 	f.BoolVar(&s.proxyAll, "proxy-all", false, program.ProxyAllUsage)
 	f.BoolVar(&s.byName, "proxy-by-name", false, program.ProxyByNameUsage)
 	s.zone.Add(f)
-	f.DurationVar(&s.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "root zone refresh interval: 1s to 1h")
-	f.DurationVar(&s.Refresh, "refresh", resolver.DefaultRefresh, "how long a verified record is cached: 1s to 5m")
+	s.ZoneRefresh = federation.DefaultRefresh
+	s.Refresh = resolver.DefaultRefresh
+	Bind(f, s)
 	Annotate(f, IsPath, "trust", "ca", "zone-root")
-}
-
-// check checks the settings, and opens no file. The error is a usage error.
-func (s *RegistrySettings) check() error {
-	return cmp.Or(Between("zone-refresh", s.ZoneRefresh, time.Second, time.Hour),
-		Between("refresh", s.Refresh, time.Second, proof.MaxAge))
 }
 
 // Open reads the trust file, and the copy of the root zone below data. It asks nobody. With a trust file alone, zone is nil.

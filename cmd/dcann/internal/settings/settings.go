@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/setting"
 )
 
 // Settings are the flags of a server: the common ones and its role's.
@@ -22,11 +23,12 @@ type Settings struct {
 	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
 	Service service.Config
 
-	Common    Flags
-	Backups   BackupSettings // zero without Kind.Backups
-	Org       Organisation   // zero without Kind.Organisation
-	ReadyFile string
-	Delay     time.Duration // of --shutdown-delay
+	Common  Flags
+	Backups BackupSettings // zero without Kind.Backups
+	Org     Organisation   // zero without Kind.Organisation
+
+	ReadyFile string        `setting:"path" help:"file that receives the server's addresses as JSON after startup"`
+	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// The role may set these.
 	Marker   server.Marker // see SignsAs
@@ -55,14 +57,11 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	s.Common.Add(f)
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
 	f.StringVar(&c.HTTP, address, k.HTTP, "listen address, host:port; port 0 picks a free port")
-	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate for HTTPS; reloaded when it changes")
-	f.StringVar(&c.TLSKey, "tls-key", "", "PEM private key for --tls-cert")
-	f.DurationVar(&s.Delay, "shutdown-delay", 0, "how long to keep serving at shutdown while /readyz fails, for load balancers")
-	program.AllowNever(f, "0s", "shutdown-delay")
-	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long to wait for in-flight requests at shutdown")
-	f.StringVar(&s.ReadyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
+	c.Grace = k.Grace
+	Bind(f, c, "tls-cert", "tls-key", "shutdown-grace")
+	Bind(f, s)
 	program.ReadyFile.Declare(f, "ready-file")
-	Annotate(f, IsPath, "data", "tls-cert", "tls-key", "ready-file")
+	Annotate(f, IsPath, "data")
 
 	c.Public = !k.Quiet
 	if k.Organisation != "" {
@@ -95,13 +94,13 @@ func (k Kind) addressNames() (name, alias string) {
 }
 
 // variable returns the server's own variable for a setting.
-func (s *Settings) variable(setting string) string {
-	return program.Variable(s.kind.Name + "-" + setting)
+func (s *Settings) variable(name string) string {
+	return program.Variable(s.kind.Name + "-" + name)
 }
 
 // OnlyShared is a Kind.Short for a server that reads only the short variables that clients read too.
-func OnlyShared(setting string) bool {
-	return setting == "zone" || setting == "zone-root" || slices.Contains(program.SharedFlags(), setting)
+func OnlyShared(name string) bool {
+	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlags(), name)
 }
 
 // Share gives some of the server's flags to a command below it. After Configure, the result has the values that the
@@ -160,13 +159,11 @@ func (s *Settings) read() (err error) {
 	if s.Service.TrustedProxies, err = s.Common.TrustedProxies(); err != nil {
 		return err
 	}
-	err = cmp.Or(s.Require(required...), program.ConfigError(s.Service.Validate()),
-		Between("shutdown-delay", s.Delay, 0, time.Hour), Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
-	if err != nil {
+	if err := cmp.Or(s.Require(required...), program.ConfigError(s.Service.Validate())); err != nil {
 		return err
 	}
 
-	if err := s.Role.Check(s); err != nil {
+	if err := cmp.Or(setting.Validate(s), setting.Validate(s.Service), s.Role.Check(s)); err != nil {
 		return program.Usage(err)
 	}
 	return program.ConfigError(service.CheckAddresses(s.addresses()...))
@@ -185,12 +182,4 @@ func (s *Settings) addresses() []service.Address {
 		}
 	})
 	return all
-}
-
-// Between returns a usage error if the setting with this name is out of its range.
-func Between(name string, d, least, most time.Duration) error {
-	if d < least || d > most {
-		return program.Usagef("%s is %s: expected %s to %s", name, d, least, most)
-	}
-	return nil
 }

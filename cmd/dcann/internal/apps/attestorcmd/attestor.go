@@ -94,46 +94,32 @@ the customer has two linked passports until then.`,
 
 // role has the attestor's own settings.
 type role struct {
-	config                attestor.Config
-	kinds, names          []string
-	assurance, secretFile string
-	secret                *pemfile.Watched[string] // nil without secretFile
-	keyFile               string
-	days                  int
+	config attestor.Config
+	secret *pemfile.Watched[string] // nil without SecretFile
+
+	Kinds      []string `flag:"kind" help:"kinds to attest, comma-separated: passport, mobile, broadband or bank"`
+	Assurance  string   `default:"low" help:"assurance level of your logins: low, substantial or high"`
+	Days       int      `help:"validity of an attestation in days, at most 90"`
+	SecretFile string   `flag:"oidc-client-secret-file" setting:"path" help:"file with the client secret (default: none, for a public client)"`
+	KeyFile    string   `flag:"oidc-client-key" setting:"path" arg:"file" help:"key file for private_key_jwt, instead of a secret: P-256, Ed25519 or RSA"`
+	Names      []string `flag:"oidc-claim" help:"OURS=THEIRS: map a claim to the provider's name for it, such as iban=account_iban"`
 }
 
 func (r *role) Add(s *settings.Settings) {
-	f := s.Flags
-	p := &r.config.Provider
-	f.StringSliceVar(&r.kinds, "kind", nil, "kinds to attest, comma-separated: passport, mobile, broadband or bank")
-	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "assurance level of your logins: low, substantial or high")
-	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "validity of an attestation in days, at most 90")
-	f.StringSliceVar(&r.config.Wallets, "wallet-url", nil,
-		"`URL` of each browser wallet allowed to receive links; loopback is always allowed")
-	f.StringVar(&p.Issuer, "oidc-issuer", "", "`URL` of your OpenID Connect provider")
-	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client ID at the provider")
-	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with the client secret (default: none, for a public client)")
-	f.StringVar(&r.keyFile, "oidc-client-key", "",
-		"key `file` for private_key_jwt, instead of a secret: P-256, Ed25519 or RSA")
-	f.StringVar(&p.KeyID, "oidc-client-key-id", "", "kid of --oidc-client-key at the provider (default: its thumbprint)")
-	f.BoolVar(&p.Push, "oidc-push", false, "use pushed authorization requests (default: if the provider requires them of all clients)")
-	f.BoolVar(&p.RequireVerified, "oidc-require-verified", true,
-		"attest a number or an e-mail address only if the provider's NAME_verified is true; "+
-			"turn it off for a provider that verifies them all, but sends no such flag")
-	f.StringSliceVar(&p.Scopes, "oidc-scope", nil,
-		"scopes to request besides openid (default: profile, phone or address, depending on the kind)")
-	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "require one of these acr values (default: accept any login)")
-	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: map a claim to the provider's name for it, such as iban=account_iban")
-	settings.Annotate(f, settings.IsPath, "oidc-client-secret-file", "oidc-client-key")
+	r.Days = int(grant.MaxAttestationLife)
+	r.config.Provider.RequireVerified = true
+	settings.Bind(s.Flags, r)
+	settings.Bind(s.Flags, &r.config)
+	settings.Bind(s.Flags, &r.config.Provider)
 }
 
 func (r *role) Check(*settings.Settings) (err error) {
 	c := &r.config
-	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
+	if len(r.Kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
 		return program.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
 	}
 
-	for _, typed := range r.kinds {
+	for _, typed := range r.Kinds {
 		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
 		if err != nil {
 			return program.Usagef("--kind: %v", err)
@@ -141,11 +127,11 @@ func (r *role) Check(*settings.Settings) (err error) {
 		c.Kinds = append(c.Kinds, kind)
 	}
 
-	c.Life = registry.Days(r.days)
-	if r.days < 1 || r.days > int(grant.MaxAttestationLife) {
-		return program.Usagef("--days is %d: expected 1 to 90", r.days)
+	c.Life = registry.Days(r.Days)
+	if r.Days < 1 || r.Days > int(grant.MaxAttestationLife) {
+		return program.Usagef("--days is %d: expected 1 to 90", r.Days)
 	}
-	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
+	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.Assurance))); err != nil {
 		return program.Usage(err)
 	}
 
@@ -171,14 +157,14 @@ func (r *role) checkProvider() error {
 	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
 		return err
 	}
-	if r.keyFile != "" && r.secretFile != "" {
+	if r.KeyFile != "" && r.SecretFile != "" {
 		return program.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
 	}
-	if r.keyFile == "" && p.KeyID != "" {
+	if r.KeyFile == "" && p.KeyID != "" {
 		return program.Usagef("--oidc-client-key-id needs --oidc-client-key")
 	}
 
-	for _, pair := range r.names {
+	for _, pair := range r.Names {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
 		p.Names[ours] = theirs
@@ -193,16 +179,16 @@ func (r *role) checkProvider() error {
 
 func (r *role) Load(s *settings.Settings) (err error) {
 	p := &r.config.Provider
-	if r.keyFile != "" {
-		if p.Key, err = readClientKey(s.Session.Keyring(), r.keyFile); err != nil {
+	if r.KeyFile != "" {
+		if p.Key, err = readClientKey(s.Session.Keyring(), r.KeyFile); err != nil {
 			return program.Usagef("--oidc-client-key: %w", err)
 		}
 	}
 
-	if r.secretFile == "" {
+	if r.SecretFile == "" {
 		return nil
 	}
-	r.secret, err = pemfile.Watch(r.secretFile, r.readSecret)
+	r.secret, err = pemfile.Watch(r.SecretFile, r.readSecret)
 	if err != nil {
 		return err
 	}
@@ -211,14 +197,14 @@ func (r *role) Load(s *settings.Settings) (err error) {
 }
 
 func (r *role) readSecret() (string, error) {
-	text, err := program.ReadText(r.secretFile, 4<<10)
+	text, err := program.ReadText(r.SecretFile, 4<<10)
 	if err != nil {
 		return "", program.Usagef("--oidc-client-secret-file: %w", err)
 	}
 
 	secret := strings.TrimSpace(string(text))
 	if secret == "" || strings.Contains(secret, "\n") {
-		return "", program.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
+		return "", program.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.SecretFile)
 	}
 	return secret, nil
 }

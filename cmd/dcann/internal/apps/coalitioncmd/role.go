@@ -27,6 +27,7 @@ import (
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -46,70 +47,61 @@ const (
 )
 
 type role struct {
-	config                   coalition.Config
-	questions, purpose, link string
-	classes, tags            []string
-	days                     int
-	private                  bool
+	config coalition.Config
+
+	Questions    string   `setting:"path" help:"JSON file with the questions and their ranges"`
+	Purpose      string   `default:"NonCommercialResearch" help:"the offer's purpose; must be an accredited use in the record"`
+	Classes      []string `flag:"class" help:"data classes that the questions cover"`
+	Tags         []string `flag:"tag" help:"tags of the offer"`
+	Link         string   `help:"identity link that members must show: passport, mobile, broadband or bank (default: none)"`
+	Days         int      `default:"365" help:"validity of a member's grant in days"`
+	AllowPrivate bool     `help:"allow vaults at private addresses"`
 }
 
 func (r *role) Add(s *settings.Settings) {
-	f := s.Flags
-	f.StringVar(&r.questions, "questions", "", "JSON file with the questions and their ranges")
-	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "the offer's purpose; must be an accredited use in the record")
-	f.StringSliceVar(&r.classes, "class", nil, "data classes that the questions cover")
-	f.StringSliceVar(&r.tags, "tag", []string{"compare"}, "tags of the offer")
-	f.StringVar(&r.link, "link", "", "identity link that members must show: passport, mobile, broadband or bank (default: none)")
-	f.IntVar(&r.days, "days", 365, "validity of a member's grant in days")
-	f.DurationVar(&r.config.Poll, "poll", 15*time.Minute, "how often to poll vaults for members who joined or left: 1s to 24h")
-	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for an unreachable vault: 0 to 168h")
-	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "maximum members per vault; no table is published while a vault exceeds it")
-	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
-	settings.Annotate(f, settings.IsPath, "questions")
+	r.Tags = []string{"compare"}
+	settings.Bind(s.Flags, r)
+	settings.Bind(s.Flags, &r.config)
 }
 
 func (r *role) Check(*settings.Settings) (err error) {
 	switch {
-	case r.questions == "" || len(r.classes) == 0:
+	case r.Questions == "" || len(r.Classes) == 0:
 		return errors.New("--questions and --class are required: see dcann coalition --help")
-	case r.days < 1 || r.days > int(grant.MaxLife):
-		return fmt.Errorf("--days is %d: expected 1 to %d", r.days, int(grant.MaxLife))
-	case r.config.MaxMembers < 1:
-		return fmt.Errorf("--max-members is %d: expected at least 1", r.config.MaxMembers)
+	case r.Days < 1 || r.Days > int(grant.MaxLife):
+		return fmt.Errorf("--days is %d: expected 1 to %d", r.Days, int(grant.MaxLife))
 	}
 
-	l := grant.Listing{Tags: r.tags, Ask: grant.Ask{Life: registry.Days(r.days),
+	l := grant.Listing{Tags: r.Tags, Ask: grant.Ask{Life: registry.Days(r.Days),
 		Permission: grant.Permission{Retention: 1, Onward: grant.OnwardNone}}}
-	if l.Purpose, err = term(input.Purposes, dpv.PurposePrefix, r.purpose); err != nil {
+	if l.Purpose, err = term(input.Purposes, dpv.PurposePrefix, r.Purpose); err != nil {
 		return fmt.Errorf("--purpose: %w", err)
 	}
-	for _, typed := range r.classes {
+	for _, typed := range r.Classes {
 		class, err := term(input.Classes, dpv.PersonalDataPrefix, typed)
 		if err != nil {
 			return fmt.Errorf("--class: %w", err)
 		}
 		l.Class = append(l.Class, class)
 	}
-	if r.link != "" {
-		kind, err := grant.ParseLinkKind(r.link)
+	if r.Link != "" {
+		kind, err := grant.ParseLinkKind(r.Link)
 		if err != nil {
 			return fmt.Errorf("--link: %w", err)
 		}
 		l.Links = []grant.LinkAsk{{Kind: kind}}
 	}
 	r.config.Listing = l
-
-	return cmp.Or(settings.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
-		settings.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+	return setting.Validate(r.config)
 }
 
 func (r *role) Load(*settings.Settings) error {
-	text, err := program.ReadJSON(r.questions, 4*compare.MaxQuestions)
+	text, err := program.ReadJSON(r.Questions, 4*compare.MaxQuestions)
 	if err == nil {
 		r.config.Questions, err = parseQuestions(text)
 	}
 	if err != nil {
-		return fmt.Errorf("--questions %s: %w", r.questions, err)
+		return fmt.Errorf("--questions %s: %w", r.Questions, err)
 	}
 	return coalition.CheckOffer(r.config.Listing, r.config.Questions)
 }
@@ -134,7 +126,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 
 func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, error) {
 	transport, err := env.Session.Network().Transport()
-	if !r.private { // package company adds localhost, where both parties are of test countries
+	if !r.AllowPrivate { // package company adds localhost, where both parties are of test countries
 		transport, err = env.Session.Network().GuardedTransport()
 	}
 	if err != nil {

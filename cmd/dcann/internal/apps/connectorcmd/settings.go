@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/setting"
 )
 
 const (
@@ -41,17 +42,14 @@ func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) 
 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
-	c := &r.settings
 	s.Forecast = r.forecast
-	f.StringVar(&c.URL, "url", "",
-		"issuer `URL`, where browsers reach --http on your accredited domain; may include a path")
+	r.settings.Poll = news.DefaultPoll
+	settings.Bind(f, &r.settings)
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
 	settings.Annotate(f, settings.IsAddress, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")
-	f.Uint64Var(&c.Epoch, "epoch", 1, "the company's epoch; after a sale, sign-ins fail until the new owner raises it")
-	f.DurationVar(&c.Poll, "poll", news.DefaultPoll, "how often to poll each vault, in case a notification is lost: 1s to 24h")
 	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
 	f.TimeVar(&r.acceptLoss, "accept-loss", time.Time{}, []string{time.RFC3339},
 		"serve although the backups up to this `time` are later than the store; the connector's error gives the value")
@@ -72,7 +70,7 @@ func (r *role) Check(s *settings.Settings) error {
 		return errors.New("the setting 'epoch' is 0: expected the company's ownership epoch, " +
 			"which starts at 1 (dcann org show prints it)")
 	}
-	return cmp.Or(s.Require("url"), settings.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
+	return cmp.Or(s.Require("url"), setting.Validate(r.settings))
 }
 
 func (r *role) Load(s *settings.Settings) error {

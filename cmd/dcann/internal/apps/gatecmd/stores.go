@@ -44,11 +44,7 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 			"(default DATA/"+rowsFile+")")
 	f.StringVar(&s.bucket, "bucket", "",
 		"s3://BUCKET[/PREFIX] for the files, with keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default DATA/"+filesDir+")")
-	f.StringVar(&s.bucketOptions.Endpoint, "bucket-endpoint", "",
-		"URL of the bucket's S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
-	f.StringVar(&s.bucketOptions.Region, "bucket-region", "", "region of the bucket (default AWS_REGION)")
-	f.BoolVar(&s.bucketOptions.InstanceCredentials, "bucket-instance-role", false,
-		"if no credentials are set, get this machine's from the cloud metadata service")
+	settings.Bind(f, &s.bucketOptions)
 	f.StringVar(&s.upstream, "upstream", "", "URL of an existing vault that stores the files: WebDAV, Solid or another HTTP store")
 	f.StringVar(&s.upstreamAuth, "upstream-auth-file", "",
 		"file with the gate's Authorization header for --upstream, such as: Bearer …")

@@ -3,13 +3,13 @@ package orgrole
 
 import (
 	"context"
-	"math"
 
 	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -37,20 +37,19 @@ func Unwrap(r settings.Reader) Role { return r.(*role).Role }
 type role struct {
 	Role
 	proved bool
-	rate   float64
+	Rate   float64 `flag:"requests-per-second" default:"20" never:"-1" setting:"rate" help:"rate limit per client address, or never to disable"`
 }
 
 func (r *role) Add(s *settings.Settings) {
 	if r.proved {
-		s.Flags.Float64Var(&r.rate, "requests-per-second", 20, "rate limit per client address, or never to disable")
-		program.AllowNever(s.Flags, "-1", "requests-per-second")
+		settings.Bind(s.Flags, r)
 	}
 	r.Role.Add(s)
 }
 
 func (r *role) Check(s *settings.Settings) error {
-	if r.proved && (r.rate == 0 || math.IsNaN(r.rate) || math.IsInf(r.rate, 1)) {
-		return program.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or never for no limit", r.rate)
+	if err := setting.Validate(r); r.proved && err != nil {
+		return err
 	}
 	return r.Role.Check(s)
 }
@@ -82,7 +81,7 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 		return parts, err
 	}
 	if r.proved {
-		open = orgserver.Proved(open, r.rate)
+		open = orgserver.Proved(open, r.Rate)
 	}
 
 	s := &orgserver.Server{HTTP: env.HTTP, Signer: org.Signer,

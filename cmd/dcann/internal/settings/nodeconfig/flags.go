@@ -42,9 +42,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 		if texts := lists[field.Name]; texts != nil { // NodeConfig parses them
 			field.Value = reflect.ValueOf(texts).Elem()
 		}
-		if field.Name != "trusted-proxies" { // which is in s.Flags
-			settings.BindField(f, field)
-		}
+		settings.BindField(f, field)
 		if zeroMeansDefault(field) {
 			program.ZeroMeansDefault(f, field.Name)
 		}
