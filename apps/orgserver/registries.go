@@ -25,24 +25,27 @@ const resolverDir = "resolver"
 // Registries are the registries that a server trusts.
 type Registries struct {
 	File        *trustfile.File
-	Zone        *federation.Follower // nil with a trust file alone; the server follows it, and closes it
+	Zone        federation.Config // without a Root, the trust file alone counts
 	ZoneRefresh time.Duration
 	Options     resolver.Options // the server adds Cache and OnFetch
 	Trust       resolver.Trust   // the server sets it
 
+	zone    *federation.Follower // nil with a trust file alone
 	cache   resolver.Dir
 	damaged atomic.Pointer[error] // the result of the last checkCache
 }
 
 // open completes r. The caller has locked data.
-func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.Logger) {
+func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.Logger) (err error) {
 	r.cache = resolver.Dir(filepath.Join(data, resolverDir))
 	r.damaged.Store(new(error))
 
 	r.Trust = r.File
-	if r.Zone != nil {
-		r.Trust = trustfile.Demanding(r.Zone, r.File.Signers)
-		metrics.MustRegister(zonewatch.Metrics(r.Zone))
+	if r.Zone.Root != nil {
+		if r.zone, err = zonewatch.Open(r.Zone, data, metrics); err != nil {
+			return err
+		}
+		r.Trust = trustfile.Demanding(r.zone, r.File.Signers)
 	}
 
 	fetchLog := telemetry.NewFetchLog(log, r.cache, metrics)
@@ -51,6 +54,7 @@ func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.
 		r.File.Observe(c, e)
 		fetchLog.Observe(c, e)
 	}
+	return nil
 }
 
 // checks returns the checks of the cache, the trust file and the root zone. fault is Parts.FaultLevel.
@@ -59,7 +63,7 @@ func (r *Registries) checks(fault readiness.Level) readiness.List {
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
 		readiness.Warn.Texts("trust", r.File.Warnings()...),
 	}
-	return append(list, zonewatch.Checks(r.Zone, time.Now())...)
+	return append(list, zonewatch.Checks(r.zone, time.Now())...)
 }
 
 // CacheDir returns the directory of the cached proofs.
@@ -70,18 +74,18 @@ func (r *Registries) checkCache() { r.damaged.Store(new(r.cache.Check())) }
 
 // close releases the root zone.
 func (r *Registries) close() {
-	if r.Zone != nil {
-		r.Zone.Close()
+	if r.zone != nil {
+		r.zone.Close()
 	}
 }
 
 // Countries returns the countries of the root zone, or else those of the trust file.
 func (r *Registries) Countries() (all []registry.Country) {
-	if r.Zone == nil {
+	if r.zone == nil {
 		for _, log := range r.File.Signers().Logs() {
 			all = append(all, log.Country)
 		}
-	} else if zone := r.Zone.Zone(); zone != nil {
+	} else if zone := r.zone.Zone(); zone != nil {
 		for _, c := range zone.Countries.Countries {
 			all = append(all, c.Code)
 		}

@@ -53,7 +53,9 @@ type Opener func(context.Context, *Server) (*Parts, error)
 // Open opens the application, and returns its parts with the organisation's own. Their public address has no metrics: they would
 // tell strangers when its customers are active.
 func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
-	s.Registries.open(s.Listener.Data(), s.Metrics, s.Log)
+	if err := s.Registries.open(s.Listener.Data(), s.Metrics, s.Log); err != nil {
+		return nil, err
+	}
 	own, err := s.openWithProbes(ctx, open)
 	if err != nil {
 		s.Registries.close()
@@ -75,8 +77,8 @@ func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	parts.AnnouncesLater = true
 	parts.Checks = func() readiness.List { return append(s.Registries.checks(own.FaultLevel), own.Checks()...) }
 	parts.Jobs = append(parts.Jobs, server.Runs(s.watch))
-	if r := s.Registries; r.Zone != nil {
-		follow := func(ctx context.Context) { r.Zone.Run(ctx, r.ZoneRefresh, zonewatch.Reporter(r.Zone, s.Log)) }
+	if r := s.Registries; r.zone != nil {
+		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.Reporter(r.zone, s.Log)) }
 		parts.Jobs = append(parts.Jobs, server.Runs(follow))
 	}
 

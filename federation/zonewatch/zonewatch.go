@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -117,4 +118,15 @@ func Metrics(f *federation.Follower) prometheus.Collector {
 			ch <- prometheus.MustNewConstMetric(version, prometheus.GaugeValue, float64(r.Version), r.Name)
 		}
 	})
+}
+
+// Open loads the copy of the root zone below a server's data directory, and registers its metrics. It makes no request.
+func Open(c federation.Config, data string, metrics prometheus.Registerer) (*federation.Follower, error) {
+	c.Dir = federation.Dir(filepath.Join(data, "zone"))
+	f, err := federation.NewFollower(c)
+	if err != nil {
+		return nil, fmt.Errorf("zone-root: %w", err)
+	}
+	metrics.MustRegister(Metrics(f))
+	return f, f.Load()
 }

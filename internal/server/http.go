@@ -72,9 +72,12 @@ type HTTP struct {
 // OpenHTTP locks the directory, binds the listener, and opens the parts. Their context ends when the server stops.
 func OpenHTTP(ctx context.Context, p *Process, c service.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
 	c.OnLock = p.ClearReadyFile
-	listener, err := service.Open(c, p.Log)
+	listener, err := service.Lock(c, p.Log)
 	if err != nil {
 		return nil, err
+	}
+	if err := listener.Listen(service.Places(listener.Descriptors)); err != nil {
+		return nil, errors.Join(err, listener.Close())
 	}
 
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))

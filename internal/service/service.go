@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Service is a locked data directory, and a listener with its limits and its certificate. Call Open, Serve and
+// Service is a locked data directory, and a listener with its limits and its certificate. Call Lock, Listen, Serve and
 // Close, in this order.
 type Service struct {
 	Descriptors int // see CountDescriptors
@@ -66,29 +66,8 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// serviceConnections bounds the memory that the bodies of requests take. Only logs and new clients call.
-const serviceConnections = 1024
-
-// Open locks the directory and binds the listener. The error's kind is Invalid for a wrong configuration. It is
-// Unavailable if another process uses the directory or the address, or if a certificate and its key do not
-// belong together.
-func Open(c Config, log *slog.Logger) (*Service, error) {
-	s, err := Lock(c, log)
-	if err != nil {
-		return nil, err
-	}
-
-	most := Places(s.Descriptors)
-	if !c.Public {
-		most = min(most, serviceConnections)
-	}
-	if err := s.Listen(most); err != nil {
-		return nil, errors.Join(err, s.Close())
-	}
-	return s, nil
-}
-
-// Lock is the first half of Open, for a server that has more to do before it listens.
+// Lock locks the directory. The error's kind is Invalid for a wrong configuration, and Unavailable if another process uses the
+// directory.
 func Lock(c Config, log *slog.Logger) (*Service, error) {
 	descriptors, err := CountDescriptors()
 	if err := cmp.Or(c.Validate(), err); err != nil {
@@ -108,8 +87,15 @@ func Lock(c Config, log *slog.Logger) (*Service, error) {
 	return &Service{Descriptors: descriptors, config: c, log: log, lock: lock, reload: make(chan struct{}, 1)}, nil
 }
 
-// Listen is the second half of Open. It allows so many connections.
+// quietConnections bounds the memory that the bodies of requests take without Config.Public. Only logs and new clients call.
+const quietConnections = 1024
+
+// Listen binds the listener, for at most so many connections. The error's kind is Invalid for a wrong configuration. It is
+// Unavailable if another process uses the address, or if a certificate and its key do not belong together.
 func (s *Service) Listen(most int) (err error) {
+	if !s.config.Public {
+		most = min(most, quietConnections)
+	}
 	if s.config.TLSCert != "" {
 		s.cert, err = OpenCertificate(s.config.TLSCert, s.config.TLSKey)
 	}

@@ -21,7 +21,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -97,7 +96,6 @@ type Server struct {
 // Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
 // copy of the zone.
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
-	c.Zone.Dir = federation.Dir(filepath.Join(c.Data, "zone"))
 	c.HTTP.Metrics = prometheus.NewRegistry()
 	maxUnmarkedAge := c.MaxStale // 0 selects the shorter default of package api
 	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
@@ -114,9 +112,12 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 
 	s = &Server{config: c, log: log, failing: map[registry.Country]error{}}
-	trust, err := s.openTrust()
-	if err != nil {
-		return nil, err
+	trust := c.Pinned
+	if trust == nil {
+		if s.zone, err = zonewatch.Open(c.Zone, c.Data, c.HTTP.Metrics); err != nil {
+			return nil, err
+		}
+		trust = trustfile.Demanding(s.zone, c.CurrentTrust)
 	}
 	if s.store, err = openStore(c.Data, c.MinFree, c.Zone.Now, log); err != nil {
 		return nil, err
@@ -149,22 +150,6 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	s.serveExplorer(trust, s.transport)
 	s.Handler = s.api.Handler()
 	return s, nil
-}
-
-// openTrust returns the source of trusted keys and nodes: the pinned trust file, or else the root zone.
-func (s *Server) openTrust() (_ resolver.Trust, err error) {
-	if s.config.Pinned != nil {
-		return s.config.Pinned, nil
-	}
-
-	if s.zone, err = federation.NewFollower(s.config.Zone); err != nil {
-		return nil, fmt.Errorf("zone-root: %w", err)
-	}
-	if err := s.zone.Load(); err != nil {
-		return nil, err
-	}
-	s.config.HTTP.Metrics.MustRegister(zonewatch.Metrics(s.zone))
-	return trustfile.Demanding(s.zone, s.config.CurrentTrust), nil
 }
 
 // Metrics returns the registry behind /metrics, so that the caller can add its own.

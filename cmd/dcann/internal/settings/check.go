@@ -78,13 +78,13 @@ func (s *Settings) problems() []error {
 	}
 
 	_, logErr := s.Common.logHandler()
-	all := []error{s.loadSigner(), s.Role.Load(s), logErr, s.Backups.Check(),
+	all := []error{s.Role.Load(s), logErr, s.Backups.Check(),
 		checkCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
 	if err := s.checkReadyFile(); !errors.Is(err, os.ErrPermission) { // this user may have fewer rights than the server
 		all = append(all, err)
 	}
 	if s.kind.Organisation != "" {
-		all = append(all, s.Org.Registries.try(s.Session))
+		all = append(all, s.loadOrganisation()...)
 	}
 	if s.kind.Backups {
 		all = append(all, s.Backups.Forecast(s.Organisation().Country()))

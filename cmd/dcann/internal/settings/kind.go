@@ -140,8 +140,10 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	if err := s.Role.Load(s); err != nil {
 		return nil, err
 	}
-	if err := s.loadSigner(); err != nil {
-		return nil, err
+	if s.kind.Organisation != "" {
+		if err := cmp.Or(s.loadOrganisation()...); err != nil {
+			return nil, err
+		}
 	}
 	if own, ok := s.Role.(Standalone); ok {
 		return own.Open(ctx, s, p)

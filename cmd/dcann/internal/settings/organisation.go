@@ -72,18 +72,15 @@ func (o *Organisation) key() (id, file string) {
 	return "", o.signKey
 }
 
-// loadSigner sets Org.Signer, if the server is an organisation's.
-func (s *Settings) loadSigner() error {
-	if s.kind.Organisation == "" {
-		return nil
-	}
+// loadOrganisation reads the key and the trusted registries. It returns an error or nil for each.
+func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
 	key, err := s.Session.Keyring().ReadKey(file)
 	if err != nil {
-		return program.Usagef("--sign-key: %w", err)
+		err = program.Usagef("--sign-key: %w", err)
 	}
 	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id, Key: key}
-	return nil
+	return []error{err, s.Org.Registries.load(s.Session)}
 }
 
 // SocketPath returns the path of the operator's socket, or "" if there is none.

@@ -2,10 +2,8 @@ package settings
 
 import (
 	"cmp"
-	"crypto/rand"
 	"errors"
-	"os"
-	"path/filepath"
+	"net/http"
 	"slices"
 	"time"
 
@@ -32,6 +30,11 @@ type RegistrySettings struct {
 
 	ZoneRefresh time.Duration `min:"1s" max:"1h" help:"root zone refresh interval: 1s to 1h"`
 	Refresh     time.Duration `min:"1s" max:"5m" help:"how long a verified record is cached: 1s to 5m"`
+
+	// These are valid once the files are read.
+	File      *trustfile.File
+	Zone      federation.Config // see LoadTrust
+	Transport http.RoundTripper
 }
 
 func (s *RegistrySettings) add(f *pflag.FlagSet) {
@@ -48,37 +51,39 @@ func (s *RegistrySettings) add(f *pflag.FlagSet) {
 	Annotate(f, IsPath, "trust", "ca", "zone-root")
 }
 
-// Open reads the trust file, and the copy of the root zone below data. It asks nobody. With a trust file alone, zone is nil.
-// Otherwise the caller closes it.
-func (s *RegistrySettings) Open(a *program.Session, data string) (file *trustfile.File, zone *federation.Follower, err error) {
+// load reads the trust file and the root of the zone. It asks nobody.
+func (s *RegistrySettings) load(a *program.Session) (err error) {
 	a.CA = cmp.Or(s.ca, a.CA)
 	a.ProxyAll = s.proxyAll || a.ProxyAll
 	a.ProxyByName = s.byName || a.ProxyByName
-
-	config, zoneErr := s.zone.Config(a)
-	pinned := errors.Is(zoneErr, program.ErrNoZone)
-	var nodes trustfile.Nodes
-	if pinned {
-		nodes = s.nodesFor
+	if s.File, s.Zone, err = LoadTrust(a, &s.zone, s.trust, s.nodesFor); err != nil {
+		return err
 	}
+	s.Transport, err = a.Network().Transport()
+	return err
+}
 
-	file, err = trustfile.Open(s.trust, nodes)
+// LoadTrust reads a server's trust file, the root of its zone, or both. With a trust file alone, the zone has no Root, and nodes
+// names the nodes to ask.
+func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
+	nodes trustfile.Nodes) (*trustfile.File, federation.Config, error) {
+	zone, err := LoadZone(a, flags)
 	switch {
-	case err != nil:
-		return nil, nil, program.Usagef("--trust: %w", err)
-	case pinned && s.trust == "":
-		return nil, nil, program.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries the server trusts")
-	case pinned:
-		return file, nil, nil
-	case zoneErr != nil:
-		return nil, nil, zoneErr
+	case err == nil:
+		nodes = nil
+	case !errors.Is(err, program.ErrNoZone):
+		return nil, zone, err
+	case path == "":
+		return nil, zone, program.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries it trusts")
 	}
 
-	config.Dir = federation.Dir(filepath.Join(data, "zone"))
-	if zone, err = federation.NewFollower(config); err != nil {
-		return nil, nil, program.Usagef("--zone-root: %v", err)
+	file, err := trustfile.Open(path, nodes)
+	if errors.Is(err, resolver.Invalid) {
+		return nil, zone, program.Usagef("--trust and --registry: %w", err)
+	} else if err != nil {
+		return nil, zone, program.Usagef("--trust: %w", err)
 	}
-	return file, zone, zone.Load()
+	return file, zone, nil
 }
 
 // nodesFor implements trustfile.Nodes.
@@ -87,22 +92,6 @@ func (s *RegistrySettings) nodesFor(signers *proof.Trust) []string {
 		return []string{defaultNode}
 	}
 	return s.nodes
-}
-
-// try reads whom the server believes, with an empty directory in place of its own. It is for dcann config check.
-func (s *RegistrySettings) try(a *program.Session) error {
-	// Opening creates the directory if it can, and works without it. A container's /tmp may be read-only.
-	data := filepath.Join(os.TempDir(), "dcann-check-"+rand.Text())
-	defer os.RemoveAll(data)
-
-	_, zone, err := s.Open(a, data)
-	if zone != nil {
-		zone.Close()
-	}
-	if err == nil {
-		_, err = a.Network().Transport()
-	}
-	return err
 }
 
 // LoadZone is ZoneFlags.Config, and also checks that the root can be used.

@@ -63,16 +63,6 @@ func (r *role) Load(s *settings.Settings) error {
 }
 
 func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
-	org := &env.Org
-	file, zone, err := org.Registries.Open(env.Session, env.Service.Data)
-	if err != nil {
-		return nil, err
-	}
-	transport, err := env.Session.Network().Transport()
-	if err != nil {
-		return nil, err
-	}
-
 	open := func(ctx context.Context, s *orgserver.Server) (*orgserver.Parts, error) {
 		parts, err := r.Role.Open(ctx, &Env{env.Settings, s})
 		if err == nil && !env.Organisation().Country().UserAssigned() {
@@ -84,10 +74,12 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 		open = orgserver.Proved(open, r.Rate)
 	}
 
+	org := &env.Org
+	trusted := &org.Registries
 	s := &orgserver.Server{HTTP: env.HTTP, Signer: org.Signer,
 		Title: org.Setting, Contact: org.Contact, Socket: env.SocketPath(), Monitor: org.Monitor,
 		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback},
-		Registries: &orgserver.Registries{File: file, Zone: zone, ZoneRefresh: org.Registries.ZoneRefresh,
-			Options: resolver.Options{Refresh: org.Registries.Refresh, Transport: transport}}}
+		Registries: &orgserver.Registries{File: trusted.File, Zone: trusted.Zone, ZoneRefresh: trusted.ZoneRefresh,
+			Options: resolver.Options{Refresh: trusted.Refresh, Transport: trusted.Transport}}}
 	return s.Open(ctx, open)
 }
