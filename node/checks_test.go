@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/rand"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -9,14 +10,15 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/mod/sumdb/note"
+
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A member's check reaches the public without its details, and the operator with them. The profile carries it, so any node can
-// show why the leader does not publish.
+// A member's check reaches every reader once. Only the operator gets a witness's address.
 func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 	t.Parallel()
 	down := httptest.NewServer(http.NotFoundHandler())
@@ -25,8 +27,13 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, otherLog, err := note.GenerateKey(rand.Reader, "other.example/xb")
+	if err != nil {
+		t.Fatal(err)
+	}
+	trust := "log " + otherLog + "\nwitness one " + cosigner.Key() + " " + down.URL + "\nquorum one\n"
 	witnesses := filepath.Join(t.TempDir(), "witnesses.txt")
-	if err := os.WriteFile(witnesses, []byte("witness one "+cosigner.Key()+" "+down.URL+"\nquorum one\n"), 0o600); err != nil {
+	if err := os.WriteFile(witnesses, []byte(trust), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	policy, _ := signedPolicy(t, "xa")
@@ -35,7 +42,7 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		c.Policy = policy
 		c.LogHost = "registry.example"
 		c.CheckpointSigner = testkit.Key()
-		c.MarkDir = t.TempDir()
+		c.MarkDir = filepath.Join(t.TempDir(), "missing")
 		c.Witnesses = witnesses
 	})
 
@@ -44,34 +51,24 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		return w.Body.Bytes()
 	}
-	var public readiness.Finding
-	testkit.Eventually(t, "the check publishing finds a problem", func() bool {
-		var report readiness.Report
-		_ = wire.Decode(get(n.publicHandler(), wire.PathReady+"?"+readiness.Query), &report)
-		i := slices.IndexFunc(report.Checks, func(f readiness.Finding) bool { return f.Check == "publishing" })
-		if i >= 0 {
-			public = report.Checks[i]
-		}
-		return i >= 0 && slices.Contains(report.Warnings, public.Text)
-	})
-
 	host := strings.TrimPrefix(down.URL, "http://")
+	var o wire.Overview
+	testkit.Eventually(t, "a note names the witness", func() bool {
+		err := wire.Decode(get(n.adminServer().Handler, wire.PathCluster), &o)
+		return err == nil && strings.Contains(strings.Join(o.Notes, "\n"), host)
+	})
+	if want := []string{o.Node + ": " + markerWarning}; !slices.Equal(o.Warnings, want) {
+		t.Errorf("cluster status warns of %q, want %q", o.Warnings, want)
+	}
+
 	for path, want := range map[string]string{
-		wire.PathReady:   public.Text,
-		"/":              "the log is not published",
-		wire.PathMetrics: `dcann_check{level="warn",name="publishing"} 1`,
+		"/":                                    markerWarning,
+		wire.PathReady:                         "ok, but " + markerWarning,
+		wire.PathReady + "?" + readiness.Query: `{"name":"founding-marker","level":"warn","text":"` + markerWarning,
+		wire.PathMetrics:                       `dcann_check{level="warn",name="founding-marker"} 1`,
 	} {
 		if got := string(get(n.publicHandler(), path)); !strings.Contains(got, want) || strings.Contains(got, host) {
 			t.Errorf("%s: got %s, want %q, and no address of a witness", path, got, want)
 		}
-	}
-
-	var o wire.Overview
-	if err := wire.Decode(get(n.adminServer().Handler, wire.PathCluster), &o); err != nil {
-		t.Fatal(err)
-	}
-	warnings := strings.Join(o.Warnings, "\n")
-	if strings.Count(warnings, public.Text) != 1 || !strings.Contains(warnings, o.Node+": "+public.Text+"; ") {
-		t.Errorf("cluster status warns of %q, want %q once, with the node's name and the details", o.Warnings, public.Text)
 	}
 }

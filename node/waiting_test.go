@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
@@ -67,7 +68,7 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 		}
 
 		want := "node n1 cannot be reached at " + c.Nodes[0].Address + ": connection refused"
-		if reason := n.whyNoSession().Error(); !strings.Contains(reason, want) {
+		if reason := errtext.Full(n.whyNoSession()); !strings.Contains(reason, want) {
 			t.Errorf("the operator's message is %q, want %q in it", reason, want)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
