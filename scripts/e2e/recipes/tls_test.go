@@ -27,7 +27,8 @@ func (s *fixture) testLibraryTLS(t *testing.T) {
 
 	h := s.newHolder(t)
 	s.shell(t, `printf hello | dcann --wallet "$1" vault put purchases/a.txt -`, h.wallet)
-	for _, l := range slices.Concat(languages, intercepted) {
+	busy := language{name: "JavaScript on a busy machine", download: "node --import ./busy.mjs download.mjs"}
+	for _, l := range slices.Concat(languages, intercepted, []language{busy}) {
 		h.approve(t)
 		for _, c := range []struct{ name, url, ca, want string }{
 			{"unknown CA", proxy.URL, "", "signed certificate"},
