@@ -116,8 +116,8 @@ func TestLibrariesStreamFiles(t *testing.T) {
 			h.approve(t)
 			peak := s.download(t, l, h, "true", "large 1073741824")
 			t.Logf("%s read 1 GiB in %d MiB of memory", l.name, peak)
-			if peak >= 150 {
-				t.Error("want less than 150 MiB")
+			if peak >= 256 { // Node.js frees buffers so late that a bare http.get takes 160 MiB
+				t.Error("want less than 256 MiB")
 			}
 		}
 	})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/scripts/e2e"
 )
 
 const tea = `{"id":"1","orderDate":"2026-03-14","seller":"S","name":"Oolong","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
@@ -72,16 +73,23 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	s.startShop(t, l, company)
 	v.expect("new keys", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
 
-	// The customer removes the device that began the session, and keeps the permission.
-	v.loseDevice(t)
+	// The previous release's shops never end a session.
+	if s.recipes == e2e.Root() {
+		v.endSessions()
+	}
+	s.shell(t, "rm -r grants")
+}
+
+// endSessions removes the device that began the session, but keeps the permission. It then signs in and out with the new device.
+func (v visitor) endSessions() {
+	v.loseDevice(v.t)
 	v.dcann("grant", "renew", "--yes", "Tea Shop")
-	v.expect("removed device", purchases, `"key-gone"`)
+	v.expect("removed device", v.site+"/purchases", `"key-gone"`)
 	v.expectSignedOut("removed device")
 
 	v.expect("new device", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
-	s.shell(t, `curl -sSf -X POST -b "$1" "$2/sign-out"`, v.cookies, v.site)
+	v.fixture.shell(v.t, `curl -sSf -X POST -b "$1" "$2/sign-out"`, v.cookies, v.site)
 	v.expectSignedOut("sign-out")
-	s.shell(t, "rm -r grants")
 }
 
 func (s *fixture) startShop(t *testing.T, l language, company string) *proc.Process {

@@ -12,9 +12,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
 	golangjwt "github.com/golang-jwt/jwt/v5"
-	"github.com/lestrrat-go/jwx/v3/jwk"
-	"github.com/lestrrat-go/jwx/v3/jws"
-	"github.com/lestrrat-go/jwx/v3/jwt"
+	"github.com/lestrrat-go/jwx/v4/jwk"
+	"github.com/lestrrat-go/jwx/v4/jws"
+	"github.com/lestrrat-go/jwx/v4/jwt"
 )
 
 func main() {
@@ -25,8 +25,8 @@ func main() {
 	case "golang-jwt 5":
 		keys := must(keyfunc.NewDefault([]string{url}))
 		must(golangjwt.Parse(token, keys.Keyfunc))
-	case "jwx 3":
-		keys := must(jwk.Fetch(ctx, url))
+	case "jwx 4":
+		keys := must(jwk.ParseReader(must(http.Get(url)).Body))
 		must(jwt.ParseString(token, jwt.WithKeySet(keys, jws.WithInferAlgorithmFromKey(true))))
 	case "go-jose 4":
 		var keys jose.JSONWebKeySet
