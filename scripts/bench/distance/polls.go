@@ -51,7 +51,7 @@ func (n *polledNode) publish() {
 	n.country.NewPeople(5, n.country.Vault)
 	note, err := n.country.Site.Get(n.country.Nodes[0].URL + wire.PathCheckpoint)
 	n.Must(err)
-	checkpoint, err := (&proof.Bundle{Log: string(note)}).Checkpoint()
+	checkpoint, err := proof.ParseCheckpoint(string(note))
 	n.Must(err)
 	n.sizes = append(n.sizes, checkpoint.Size)
 }
