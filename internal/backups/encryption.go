@@ -58,7 +58,7 @@ func (j job) checkEncryption(ctx context.Context, country registry.Country, seri
 }
 
 // mayHavePlainFiles reports whether the destination has an unencrypted file of the series' owner, cannot be seen, or may have had
-// such files of an earlier release that were moved away.
+// such files of an earlier release that were moved away or encrypted in place.
 func (j job) mayHavePlainFiles(ctx context.Context, series string) (bool, error) {
 	if j.To == "-" { // after a refusal, the rest of a pipeline would store an empty backup, and exit with 0
 		return true, nil
@@ -73,12 +73,8 @@ func (j job) mayHavePlainFiles(ctx context.Context, series string) (bool, error)
 
 	c := Catalog{Backups: parseBackups(files), Changes: parseChanges(files), pieces: parsePieces(files)}.Of(ownerOf(series))
 	own := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.pieces))
-	hasPlain := slices.ContainsFunc(own, func(f File) bool { return !f.IsEncrypted() })
-	if hasPlain && j.To == "" {
+	if j.To == "" && slices.ContainsFunc(own, func(f File) bool { return !f.IsEncrypted() }) {
 		return true, nil
-	}
-	if !hasPlain && len(own) > 0 { // its timer leaves them here, and encrypts them
-		return false, nil
 	}
 
 	server, err := j.compare(nil)

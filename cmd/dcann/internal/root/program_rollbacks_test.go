@@ -178,6 +178,7 @@ func rollBackConnector(t *testing.T, seesBackups bool) {
 	expectStatus(http.StatusServiceUnavailable)
 	s.stop()
 
+	c.resultOf("connector --config %s --accept-loss 2999-01-01T00:00:00Z", s.config).expect(program.ExitUsage, "in the future")
 	s.start(strings.Fields(acceptLoss.FindString(refusal.stderr))...)
 	expectStatus(http.StatusNotFound)
 	s.stop()
@@ -186,7 +187,7 @@ func rollBackConnector(t *testing.T, seesBackups bool) {
 	backUp().expect(program.ExitOK)
 }
 
-// A timer of the last release has moved each unencrypted backup away.
+// A timer of the last release has moved each unencrypted backup away, or has encrypted it in place.
 func checkTimerSurvivesUpgrade(t *testing.T, name string) {
 	c := newRealCountry(t)
 	s := c.server(name)
@@ -204,9 +205,18 @@ func checkTimerSurvivesUpgrade(t *testing.T, name string) {
 		s.stop()
 	}
 
-	// A timer that has left encrypted files has lost its recipient.
 	s.start()
-	line := backupWords[name] + " --config " + s.config + " --retry 1m --min-free 0"
-	c.runLine("%s --recipient %s", line, newRecipient(t))
-	c.resultOf("%s", line).expect(program.ExitUsage, "nothing was written")
+	jobs := []string{"--min-free 0", "--min-free 0", "--to " + s.backups + "/nightly"}
+	if incremental, ok := incrementalFlags[name]; ok {
+		jobs = append(jobs, "--min-free 0 "+incremental)
+	}
+	for _, flags := range jobs {
+		time.Sleep(time.Second)
+		c.resultOf("%s --config %s --retry 1m %s", backupWords[name], s.config, flags).
+			expect(program.ExitRefused, "is stored, but it is not encrypted")
+
+		for _, file := range rogue.Must(filepath.Glob(s.backups + "/*")) { // only the names are read
+			c.check(os.Rename(file, strings.TrimSuffix(file, ".age")+".age"))
+		}
+	}
 }

@@ -78,7 +78,10 @@ func TestEachServerKeepsTheRulesOfStoredData(t *testing.T) {
 	}
 }
 
-var backupWords = map[string]string{"node": "backup", "gate": "gate backup", "connector": "connector backup"}
+var (
+	backupWords      = map[string]string{"node": "backup", "gate": "gate backup", "connector": "connector backup"}
+	incrementalFlags = map[string]string{"node": "--changes", "gate": "--journal"}
+)
 
 func newRecipient(t *testing.T) string {
 	_, recipient, err := backups.NewKey()
@@ -99,7 +102,7 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 		return c.resultOf("%s --config %s %s", backupWords[name], s.config, flags)
 	}
 	jobs := []string{"--min-free 0"}
-	if incremental, ok := map[string]string{"node": "--changes", "gate": "--journal"}[name]; ok {
+	if incremental, ok := incrementalFlags[name]; ok {
 		jobs = append(jobs, "--min-free 0 "+incremental)
 	}
 	files := func() []string { return rogue.Must(filepath.Glob(s.backups + "/*")) }
