@@ -20,6 +20,9 @@ type timelineRow struct {
 
 	// BackedUp is the time of the last backup. A later backup shows that the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
+
+	// Credible replaces BackedUp while that is in the far future. BackedUp stays, because the present clock may be the wrong one.
+	Credible time.Time `json:"credible,omitzero"`
 }
 
 // Timeline returns the timeline of an open connector's store, and creates it if there is none. It writes nothing otherwise, so it
@@ -55,28 +58,50 @@ func NoteBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup
 	}
 
 	var row timelineRow
-	if err := rows.View(ctx, row.read); err != nil || !t.After(row.BackedUp) {
-		return timeline, row.BackedUp, err
+	if err := rows.View(ctx, row.read); err != nil || !row.note(t) {
+		return timeline, row.lastBackup(), err
 	}
 
 	err = rows.Update(ctx, func(tx storage.Tx) error {
 		if err := tx.Lock(keyFormat); err != nil {
 			return err
 		}
-		if err := row.read(tx); err != nil || !t.After(row.BackedUp) {
+		if err := row.read(tx); err != nil || !row.note(t) {
 			return err
 		}
-		row.BackedUp = t
 		return row.write(tx)
 	})
-	return timeline, row.BackedUp, err
+	return timeline, row.lastBackup(), err
 }
+
+// note adds a backup at t, which may be zero, and reports whether that has changed the row.
+func (row *timelineRow) note(t time.Time) bool {
+	before := *row
+	if t.After(row.BackedUp) {
+		row.BackedUp = t
+	}
+	if !t.IsZero() && !inFarFuture(t) && (t.After(row.Credible) || inFarFuture(row.Credible)) {
+		row.Credible = t
+	}
+	return *row != before
+}
+
+func (row *timelineRow) lastBackup() time.Time {
+	if inFarFuture(row.BackedUp) {
+		return row.Credible
+	}
+	return row.BackedUp
+}
+
+// inFarFuture allows for a clock that is set to the wrong time zone.
+func inFarFuture(t time.Time) bool { return time.Until(t) > 24*time.Hour }
 
 func (row *timelineRow) read(r storage.Reader) error {
 	value, err := r.Get(keyTimeline)
 	if err != nil {
 		return err
 	}
+	*row = timelineRow{}
 	return json.Unmarshal(value, row)
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -79,6 +80,18 @@ func (s *Store) Lead(ctx context.Context, name string, work func(context.Context
 		}
 		timeutil.Sleep(ctx, time.Second)
 	}
+}
+
+// LastLease returns when the last lease on the rows ends or has ended. It is zero if they were never shared.
+func LastLease(ctx context.Context, rows storage.Rows) (until time.Time, _ error) {
+	err := inspect(ctx, rows, func(t *tx) {
+		walk(ctx, t, leases, func(r row[lease]) {
+			if r.value.Until.After(until) {
+				until = r.value.Until
+			}
+		})
+	})
+	return until, err
 }
 
 // hold runs work until a lease renewal fails. It cancels work at least a third of leaseTime before the lease expires.

@@ -90,6 +90,21 @@ func (r *Runs) Note(timeline string, position uint64) {
 	r.save()
 }
 
+// Extend prolongs the last run until t, for data that other servers have used since then. Call it before Note, which still forgets
+// that run if the data were rolled back behind it.
+func (r *Runs) Extend(t time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if t.After(r.began) {
+		t = r.began
+	}
+	t = t.Add(time.Second) // Excuses needs the whole second of a name
+	if n := len(r.stored.Runs); n > 0 && t.After(r.stored.Runs[n-1].To) {
+		r.stored.Runs[n-1].To = t
+	}
+}
+
 // Close records the end of this run, if Note was called in it.
 func (r *Runs) Close() {
 	r.mu.Lock()

@@ -86,7 +86,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 		Run: func(ctx context.Context) error {
 			all, ctx := errgroup.WithContext(ctx)
 			all.Go(func() error {
-				c.Run(ctx)
+				check.runUntilHeld(ctx, c.Run)
 				return nil
 			})
 			all.Go(func() error { return serveAPI(ctx, env, listener, countRequests(env.Metrics, check.guard(c.API))) })

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
@@ -22,13 +24,21 @@ type rollbackCheck struct {
 	rows storage.Rows
 	runs *lastbackup.Runs
 	held atomic.Pointer[error]
+	stop chan struct{} // closed once the connector is held
 }
 
 // newRollbackCheck compares the store with backup-dir.
 func (r *role) newRollbackCheck(ctx context.Context, env *server.Env, rows storage.Rows, last *lastbackup.Record) *rollbackCheck {
-	c := &rollbackCheck{env: env, rows: rows, runs: lastbackup.OpenRuns(env.Service.Data)}
+	c := &rollbackCheck{env: env, rows: rows, runs: lastbackup.OpenRuns(env.Service.Data), stop: make(chan struct{})}
 
 	lastRun := c.runs.Last().To
+
+	// Other connectors may have made backups since then, and an earlier release does not record them. But each renews the leases.
+	inUseUntil, err := customers.LastLease(ctx, rows)
+	if err != nil {
+		env.Log.Warn("the leases cannot be read, so another connector's backup may look like a rollback", "error", err)
+	}
+	c.runs.Extend(inUseUntil)
 	c.noteBackup(ctx, r.acceptLoss)
 
 	// The store does not know the backups that an earlier release has made, as before an upgrade or during a downgrade. If a shared
@@ -67,6 +77,7 @@ func (c *rollbackCheck) compare(ctx context.Context, names []string) {
 
 	err := errBehind(later)
 	if c.held.Swap(&err) == nil {
+		close(c.stop)
 		c.runs.SetLacked(later.Name)
 		c.env.Log.Error("the connector may have been rolled back", "backup", later.Name, "error", err)
 	}
@@ -85,6 +96,23 @@ func (c *rollbackCheck) err() error {
 		return *held
 	}
 	return nil
+}
+
+// runUntilHeld runs the background jobs, which must not send webhooks or end grants for data that were rolled back.
+func (c *rollbackCheck) runUntilHeld(ctx context.Context, jobs func(context.Context)) {
+	if c.err() != nil {
+		return
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { jobs(ctx) })
+	select {
+	case <-c.stop:
+	case <-ctx.Done():
+	}
+	cancel()
+	running.Wait()
 }
 
 // guard responds with 503 while the connector is held.

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -70,6 +71,9 @@ func (r *role) Check(s *server.Settings) error {
 	if r.settings.Epoch == 0 {
 		return errors.New("the setting 'epoch' is 0: expected the company's ownership epoch, " +
 			"which starts at 1 (dcann org show prints it)")
+	}
+	if lastbackup.InFuture(r.acceptLoss, time.Now()) {
+		return errors.New("the time in --accept-loss is in the future: expected the value that the connector's error gives")
 	}
 	return cmp.Or(s.Require("url"), server.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
 }
