@@ -90,8 +90,8 @@ func (r *Runs) Note(timeline string, position uint64) {
 	r.save()
 }
 
-// Extend prolongs the last run until t, for data that other servers have used since then. Call it before Note, which still forgets
-// that run if the data were rolled back behind it.
+// Extend prolongs the last run until t, for data that other servers have used since then. Call it before Note, which
+// still forgets that run if the data were rolled back behind it.
 func (r *Runs) Extend(t time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
