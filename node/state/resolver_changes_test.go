@@ -95,6 +95,9 @@ func (c *company) work() {
 		c.checkRows()
 	}
 
+	if c.calm && c.allExpire {
+		c.t.Error("a change that may affect all rows has caused no recheck")
+	}
 	for _, id := range c.ids {
 		if _, usable := c.usable(id); c.calm && !usable && c.truth[id][len(c.truth[id])-1].whole {
 			c.t.Errorf("without faults, the row of %s is not usable: %+v", id, c.rows[id])
@@ -122,6 +125,9 @@ func (c *company) readChanges() {
 		}) {
 			row.watch = nil
 		}
+	}
+	if slices.Contains(changes.Recheck, followedCountries[0]) {
+		c.allExpire = false
 	}
 	for country, at := range changes.AsOf {
 		c.asOf[country] = at
