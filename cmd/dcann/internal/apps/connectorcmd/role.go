@@ -85,7 +85,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 		Run: func(ctx context.Context) error {
 			all, ctx := errgroup.WithContext(ctx)
 			all.Go(func() error {
-				c.Run(ctx)
+				check.runUntilHeld(ctx, c.Run)
 				return nil
 			})
 			all.Go(func() error {

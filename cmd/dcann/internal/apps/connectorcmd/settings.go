@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/setting"
 )
@@ -69,6 +70,9 @@ func (r *role) Check(s *settings.Settings) error {
 	if r.settings.Epoch == 0 {
 		return errors.New("the setting 'epoch' is 0: expected the company's ownership epoch, " +
 			"which starts at 1 (dcann org show prints it)")
+	}
+	if lastbackup.InFuture(r.acceptLoss, time.Now()) {
+		return errors.New("the time in --accept-loss is in the future: expected the value that the connector's error gives")
 	}
 	return cmp.Or(s.Require("url"), setting.Validate(r.settings))
 }
