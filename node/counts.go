@@ -11,7 +11,7 @@ import (
 
 // countMetrics are about the registry's content. Each is absent until the node has counted: a partial count would look like
 // a loss of records.
-var countMetrics = []metric{
+var countMetrics = []family{
 	metricOf("dcann_passports", "Passports by status: active, deactivated, erased, or moved to another country.",
 		prometheus.GaugeValue, emitPassports, "status"),
 	metricOf("dcann_organisations", "Organisations by status: pending, active, suspended, revoked or deactivated.",

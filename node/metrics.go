@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/state"
@@ -32,9 +33,9 @@ type scrape struct {
 	counts    state.Counts
 }
 
-// metric is one metric family. Each scrape calls the field 'of', which calls emit once for each sample. A histogram has no
+// family is one metric family. Each scrape calls the field 'of', which calls emit once for each sample. A histogram has no
 // such function: Collect builds it.
-type metric struct {
+type family struct {
 	desc *prometheus.Desc
 	name string
 	help string
@@ -42,16 +43,16 @@ type metric struct {
 	of   func(v scrape, emit func(value float64, labels ...string))
 }
 
-func gauge(name, help string, of func(scrape) float64) metric {
+func gauge(name, help string, of func(scrape) float64) family {
 	return metricOf(name, help, prometheus.GaugeValue, func(v scrape, emit func(float64, ...string)) { emit(of(v)) })
 }
 
-func counter(name, help string, of func(scrape) float64) metric {
+func counter(name, help string, of func(scrape) float64) family {
 	return metricOf(name, help, prometheus.CounterValue, func(v scrape, emit func(float64, ...string)) { emit(of(v)) })
 }
 
-func metricOf(name, help string, kind prometheus.ValueType, of func(scrape, func(float64, ...string)), labels ...string) metric {
-	return metric{prometheus.NewDesc(name, help, labels, nil), name, help, kind, of}
+func metricOf(name, help string, kind prometheus.ValueType, of func(scrape, func(float64, ...string)), labels ...string) family {
+	return family{prometheus.NewDesc(name, help, labels, nil), name, help, kind, of}
 }
 
 // Values for the parameter includeSilent of memberGauge.
@@ -60,12 +61,12 @@ const (
 	onlyAnswering = false
 )
 
-// histogram is the metric.kind of a histogram, for which Prometheus has no ValueType.
+// histogram is the family.kind of a histogram, for which Prometheus has no ValueType.
 const histogram prometheus.ValueType = 0
 
 // memberGauge returns a gauge with one sample for each member. Only the leader reports it. Members that have never
 // answered the leader are included only if includeSilent is true.
-func memberGauge(name, help string, includeSilent bool, of func(wire.NodeStatus) float64) metric {
+func memberGauge(name, help string, includeSilent bool, of func(wire.NodeStatus) float64) family {
 	return metricOf(name, help, prometheus.GaugeValue, func(v scrape, emit func(float64, ...string)) {
 		if v.Role != "leader" {
 			return
@@ -78,21 +79,14 @@ func memberGauge(name, help string, includeSilent bool, of func(wire.NodeStatus)
 	}, "member")
 }
 
-func boolValue(b bool) float64 {
-	if b {
-		return 1
-	}
-	return 0
-}
-
 // nodeMetrics lists all metrics of this package.
 var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, scrubMetrics, countMetrics, witnessMetrics)
 
-var healthMetrics = []metric{
+var healthMetrics = []family{
 	gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
-		func(v scrape) float64 { return boolValue(v.session.cluster.SplitWarning() != "") }),
+		func(v scrape) float64 { return metric.OneIf(v.session.cluster.SplitWarning() != "") }),
 	gauge("dcann_left_behind", "1 on the leader of the old side of a split.",
-		func(v scrape) float64 { return boolValue(v.session.cluster.LeftBehind()) }),
+		func(v scrape) float64 { return metric.OneIf(v.session.cluster.LeftBehind()) }),
 	metricOf("dcann_node_sick", "For each ability that a leader needs: 0 if this node has it, 1 if it is impaired, 2 if it is unable.", prometheus.GaugeValue, emitFaults, "ability"),
 	counter("dcann_fitness_handovers_total", "Terms in which this node gave up leading, or tried to, because it was unhealthy.", func(v scrape) float64 { return float64(v.FitnessHandovers) }),
 	metricOf("dcann_build_info", "1, with the release that runs.", prometheus.GaugeValue,
@@ -112,13 +106,13 @@ var healthMetrics = []metric{
 				emit(v.ClockOffset.Seconds())
 			}
 		}),
-	gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong.", func(v scrape) float64 { return boolValue(v.session.cluster.Clock().Doubt != "") }),
+	gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong.", func(v scrape) float64 { return metric.OneIf(v.session.cluster.Clock().Doubt != "") }),
 	gauge("dcann_registry_time_ahead_seconds", "How far registry time is ahead of this node's clock, 0 if no more than clocks may differ.", func(v scrape) float64 { return v.session.cluster.TimeAhead().Seconds() }),
 	memberGauge("dcann_member_clock_offset_seconds", "How far a member's clock is ahead of the leader's.", onlyAnswering, func(m wire.NodeStatus) float64 {
 		return (time.Duration(m.ClockOffset) * time.Millisecond).Seconds()
 	}),
-	memberGauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is fit.", allMembers, func(m wire.NodeStatus) float64 { return boolValue(m.Healthy) }),
-	memberGauge("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute.", allMembers, func(m wire.NodeStatus) float64 { return boolValue(m.Differs) }),
+	memberGauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is fit.", allMembers, func(m wire.NodeStatus) float64 { return metric.OneIf(m.Healthy) }),
+	memberGauge("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute.", allMembers, func(m wire.NodeStatus) float64 { return metric.OneIf(m.Differs) }),
 	memberGauge("dcann_member_lag_entries", "Entries that a member has yet to apply, as it last said.", onlyAnswering, func(m wire.NodeStatus) float64 { return float64(m.Lag) }),
 	counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the log was slow or gone.", func(v scrape) float64 {
 		// The log handler drops lines when its reader is slow.
@@ -131,7 +125,7 @@ var healthMetrics = []metric{
 	metricOf("dcann_certificate_warning", "1 if a certificate in the chain is not valid, or expires soon.", prometheus.GaugeValue,
 		func(v scrape, emit func(float64, ...string)) {
 			for certificate, warning := range v.node.validityWarnings() {
-				emit(boolValue(warning != ""), certificate)
+				emit(metric.OneIf(warning != ""), certificate)
 			}
 		}, "certificate"),
 }
@@ -143,7 +137,7 @@ func emitFaults(v scrape, emit func(float64, ...string)) {
 		wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0,
 	}
 	for _, s := range v.HealthFaults {
-		grades[s.Ability] = 1 + boolValue(s.Fitness == wire.Unable)
+		grades[s.Ability] = 1 + metric.OneIf(s.Fitness == wire.Unable)
 	}
 	for ability, grade := range grades {
 		emit(grade, string(ability))
@@ -159,7 +153,7 @@ func certificates(v scrape, emit func(float64, ...string)) {
 	}
 }
 
-var connectionMetrics = []metric{
+var connectionMetrics = []family{
 	gauge("dcann_http_connections", "Connections to the public address.", func(v scrape) float64 {
 		open, _, _ := v.node.public.Connections().Counts()
 		return float64(open)
@@ -186,9 +180,9 @@ var connectionMetrics = []metric{
 		}),
 }
 
-var raftMetrics = []metric{
-	gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", func(v scrape) float64 { return boolValue(v.Role == "leader") }),
-	gauge("dcann_raft_leader_known", "1 if this node knows who leads.", func(v scrape) float64 { return boolValue(v.Leader != "") }),
+var raftMetrics = []family{
+	gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", func(v scrape) float64 { return metric.OneIf(v.Role == "leader") }),
+	gauge("dcann_raft_leader_known", "1 if this node knows who leads.", func(v scrape) float64 { return metric.OneIf(v.Leader != "") }),
 	counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term.", func(v scrape) float64 { return float64(v.LeaderChanges) }),
 	gauge("dcann_raft_term", "Raft term.", func(v scrape) float64 { return float64(v.Term) }),
 	gauge("dcann_raft_voters", "Members that vote.", func(v scrape) float64 { return countMembers(v, isVoter) }),
@@ -231,7 +225,7 @@ func countMembers(v scrape, voters bool) float64 {
 // one. The result is then 0.
 func behind(index, target uint64) float64 { return float64(target - min(index, target)) }
 
-var scrubMetrics = []metric{
+var scrubMetrics = []family{
 	gauge("dcann_erasure_oldest_pending_seconds", "Age of the oldest erasure whose data is still in a file; 0 if there is none.", func(v scrape) float64 { return v.ErasurePending.Seconds() }),
 	gauge("dcann_erasure_deadline_seconds", "The setting erase-within.", func(v scrape) float64 {
 		_, _, deadline := v.node.config.scrubTimes()
@@ -244,9 +238,9 @@ var scrubMetrics = []metric{
 
 // In diskMetrics, the journal is the list of all changes. The log
 // is the transparency log over that journal, not the Raft log. A seal is the journal entry up to which it is signed.
-var diskMetrics = []metric{
+var diskMetrics = []family{
 	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func(v scrape) float64 { return float64(v.Free) }),
-	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.", func(v scrape) float64 { return boolValue(v.Free < v.node.config.MinFree) }),
+	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.", func(v scrape) float64 { return metric.OneIf(v.Free < v.node.config.MinFree) }),
 	gauge(lastbackup.Metric, lastbackup.Help, func(v scrape) float64 { return v.node.lastBackup.Seconds() }),
 	gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, func(v scrape) float64 { return v.node.lastChanges.Seconds() }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(v scrape) float64 { return float64(v.session.store.Metrics().DiskBytes) }),
@@ -254,7 +248,7 @@ var diskMetrics = []metric{
 		return float64(v.session.store.ClusterVersion())
 	}),
 	gauge("dcann_state_level_outdated", "1 on the leader if all members support a higher cluster version.", func(v scrape) float64 {
-		return boolValue(clusterVersionWarning(v.session) != "")
+		return metric.OneIf(clusterVersionWarning(v.session) != "")
 	}),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(v scrape) float64 { return float64(v.session.store.NextPosition()) }),
 	gauge("dcann_log_entries", "Entries of the journal that are in the log.", func(v scrape) float64 { return float64(v.session.store.LogSize()) }),
@@ -273,7 +267,7 @@ func (n *Node) registerMetrics(s *session) {
 	if n.zone != nil {
 		s.metrics.MustRegister(zonewatch.Metrics(n.zone.Follower))
 	}
-	s.metrics.MustRegister(readiness.Metrics{Ready: "dcann_node_ready", Checks: func() readiness.List { return n.checks(s) }})
+	s.metrics.MustRegister(readiness.Metrics("dcann_node_ready", func() readiness.List { return n.checks(s) }))
 }
 
 // Describe implements prometheus.Collector.

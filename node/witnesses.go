@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/node/logsigner"
@@ -117,14 +118,14 @@ func silentWitnesses(cosigners map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(cosigners)), func(name string) bool { return cosigners[name] })
 }
 
-var witnessMetrics = []metric{
+var witnessMetrics = []family{
 	gauge("dcann_witnesses", "Witnesses and auditors that are configured.",
 		func(v scrape) float64 { return float64(len(v.cosigners)) }),
 	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint.",
 		prometheus.GaugeValue,
 		func(v scrape, emit func(float64, ...string)) {
 			for name, cosigned := range v.cosigners {
-				emit(boolValue(cosigned), strings.ToValidUTF8(name, "?"))
+				emit(metric.OneIf(cosigned), strings.ToValidUTF8(name, "?"))
 			}
 		}, "witness"),
 	gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
@@ -133,7 +134,7 @@ var witnessMetrics = []metric{
 		prometheus.GaugeValue,
 		func(v scrape, emit func(float64, ...string)) {
 			if v.node.checksItself() {
-				emit(boolValue(v.node.selfCheckError(v.session) == nil))
+				emit(metric.OneIf(v.node.selfCheckError(v.session) == nil))
 			}
 		}),
 	counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",

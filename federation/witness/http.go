@@ -8,10 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
@@ -39,21 +37,14 @@ const (
 	approveTimeout = 20 * time.Second
 )
 
-// Handler returns the witness's HTTP API. The submission and monitoring endpoints share one prefix. The given collectors
-// are added to /metrics.
-func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
+// Handler returns the witness's HTTP API. The submission and monitoring endpoints share one prefix.
+func (w *Witness) Handler() http.Handler {
 	mux := http.NewServeMux()
-	metrics := prometheus.NewRegistry()
-	metrics.MustRegister(append(more, w.Metrics())...)
-	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
 	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
 	mux.Handle("GET /{$}", w.handle(w.overview))
 	return requestlog.Handler(service.NoStoreByDefault(mux), w.config.Log)
 }
-
-// Metrics returns the witness's own metrics, for a caller that serves /metrics itself.
-func (w *Witness) Metrics() prometheus.Collector { return prometheus.CollectorFunc(w.collect) }
 
 // handle adapts a function that returns text or an error to an HTTP handler.
 func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
@@ -126,20 +117,13 @@ func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 	return text, nil
 }
 
-var (
-	sizeMetric = prometheus.NewDesc("dcann_witness_log_size", "Size up to which a log was cosigned.", []string{"origin"}, nil)
-	forkMetric = prometheus.NewDesc("dcann_witness_log_forked", "1 if there is evidence that a log has forked.",
-		[]string{"origin"}, nil)
-)
-
-func (w *Witness) collect(ch chan<- prometheus.Metric) {
+// Collect adds the witness's metrics to a scrape.
+func (w *Witness) Collect(s metric.Scrape) {
 	for _, l := range w.trusted.Load().logs {
 		last := l.last.Load()
-		forked := 0.0
-		if _, kept := l.dir.Evidence(audit.Fork); kept {
-			forked = 1
-		}
-		ch <- prometheus.MustNewConstMetric(sizeMetric, prometheus.GaugeValue, float64(last.Size), last.Origin)
-		ch <- prometheus.MustNewConstMetric(forkMetric, prometheus.GaugeValue, forked, last.Origin)
+		_, forked := l.dir.Evidence(audit.Fork)
+		s.Gauge("dcann_witness_log_size", "Size up to which a log was cosigned.", float64(last.Size), "origin", last.Origin)
+		s.Gauge("dcann_witness_log_forked", "1 if there is evidence that a log has forked.", metric.OneIf(forked),
+			"origin", last.Origin)
 	}
 }

@@ -16,9 +16,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 	formats "github.com/transparency-dev/formats/note"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -132,7 +135,11 @@ func TestAddCheckpointStatuses(t *testing.T) {
 			}
 
 			forked := evidence == "fork.evidence"
-			metrics := w.do("GET", "/metrics", nil).Body.String()
+			all := prometheus.NewRegistry()
+			all.MustRegister(metric.Func(w.Collect))
+			scrape := httptest.NewRecorder()
+			promhttp.HandlerFor(all, promhttp.HandlerOpts{}).ServeHTTP(scrape, httptest.NewRequest("GET", "/metrics", nil))
+			metrics := scrape.Body.String()
 			if strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != forked {
 				t.Errorf("want the metric forked to be set: %t, got:\n%s", forked, metrics)
 			}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry"
 )
@@ -102,22 +103,19 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 }
 
 // Metrics returns the metrics of the zone. Each has one value for each signed file, under the label role.
-func Metrics(f *federation.Follower) prometheus.Collector {
-	validityLeft := prometheus.NewDesc("dcann_zone_validity_left",
-		"Share of its validity that a file of the root zone has left; 0 without a zone.", []string{"role"}, nil)
-	version := prometheus.NewDesc("dcann_zone_version", "Version of a file of the root zone.", []string{"role"}, nil)
-
-	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+func Metrics(f *federation.Follower) metric.Func {
+	return func(s metric.Scrape) {
 		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // it has expired long ago
 		if zone := f.Zone(); zone != nil {
 			roles = zone.Roles[:]
 		}
 		for _, r := range roles {
 			left := max(0, float64(time.Until(r.Expires))/float64(r.Validity))
-			ch <- prometheus.MustNewConstMetric(validityLeft, prometheus.GaugeValue, left, r.Name)
-			ch <- prometheus.MustNewConstMetric(version, prometheus.GaugeValue, float64(r.Version), r.Name)
+			s.Gauge("dcann_zone_validity_left", "Share of its validity that a file of the root zone has left; 0 without a zone.",
+				left, "role", r.Name)
+			s.Gauge("dcann_zone_version", "Version of a file of the root zone.", float64(r.Version), "role", r.Name)
 		}
-	})
+	}
 }
 
 // Open loads the copy of the root zone below a server's data directory, and registers its metrics. It makes no request.

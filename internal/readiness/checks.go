@@ -10,9 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/metric"
 )
 
 // ErrStarting is the problem of a check that has no result yet. It is not logged.
@@ -113,35 +112,20 @@ func (l List) Warnings() (texts []string) {
 	return texts
 }
 
-// Metrics collects dcann_check, dcann_warning, and a gauge that says whether the server is ready.
-type Metrics struct {
-	Ready  string // the name of that gauge
-	Checks func() List
-}
-
-// Describe implements prometheus.Collector. It describes nothing, because that would run the checks of a server that is opening.
-func (Metrics) Describe(chan<- *prometheus.Desc) {}
-
-// Collect implements prometheus.Collector.
-func (m Metrics) Collect(ch chan<- prometheus.Metric) {
-	gauge := func(name, help string, set bool, labels prometheus.Labels) {
-		value := 0.0
-		if set {
-			value = 1
+// Metrics collects dcann_check, dcann_warning, and a gauge with the name ready, which says whether the server is ready.
+func Metrics(ready string, checks func() List) metric.Func {
+	return func(s metric.Scrape) {
+		list := checks()
+		warns := false
+		for _, c := range list {
+			found := len(c.Problems) > 0
+			s.Gauge("dcann_check", "1 if the check with this name finds a problem.", metric.OneIf(found),
+				"name", c.Name, "level", string(c.Level))
+			if found && c.Level == Warn && !c.OwnAlert {
+				warns = true
+			}
 		}
-		ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.GaugeValue, value)
+		s.Gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.", metric.OneIf(warns))
+		s.Gauge(ready, "1 if /readyz says that this server may be sent requests.", metric.OneIf(list.Err() == nil))
 	}
-
-	checks := m.Checks()
-	warns := false
-	for _, c := range checks {
-		found := len(c.Problems) > 0
-		gauge("dcann_check", "1 if the check with this name finds a problem.", found,
-			prometheus.Labels{"name": c.Name, "level": string(c.Level)})
-		if found && c.Level == Warn && !c.OwnAlert {
-			warns = true
-		}
-	}
-	gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.", warns, nil)
-	gauge(m.Ready, "1 if /readyz says that this server may be sent requests.", checks.Err() == nil, nil)
 }

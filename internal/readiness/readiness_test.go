@@ -68,7 +68,7 @@ func TestMetricsFollowTheChecks(t *testing.T) {
 		{failing, []string{`dcann_check{level="fail",name="store"} 1`, "dcann_ready 0", "dcann_warning 1"}},
 	} {
 		metrics := prometheus.NewRegistry()
-		metrics.MustRegister(Metrics{Ready: "dcann_ready", Checks: func() List { return test.checks }})
+		metrics.MustRegister(Metrics("dcann_ready", func() List { return test.checks }))
 		got := ask(promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), http.MethodGet, "/")
 		for _, line := range test.want {
 			if !strings.Contains(got, "\n"+line+"\n") {

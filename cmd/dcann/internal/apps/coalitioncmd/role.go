@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dcann/dcann/apps/coalition"
 	"github.com/dcann/dcann/apps/coalition/compare"
 	"github.com/dcann/dcann/apps/orgserver"
@@ -24,6 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
@@ -151,7 +150,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 		return nil, errors.Join(err, rows.Close())
 	}
 
-	env.Metrics.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { collect(c.Status(), to) }))
+	env.Metrics.MustRegister(metric.Func(func(s metric.Scrape) { collect(s, c.Status()) }))
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathStatus, adminrpc.Handle(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
 	admin.Handle("POST "+pathPoll, adminrpc.Handle(func(r *http.Request) (coalition.Status, error) {
@@ -169,6 +168,27 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 			config.Company.Close()
 			return rows.Close()
 		}}, nil
+}
+
+// collect shows the status of a coalition to Prometheus.
+func collect(s metric.Scrape, status coalition.Status) {
+	failing := 0
+	for _, gate := range status.Gates {
+		if gate.Problem != "" {
+			failing++
+		}
+	}
+
+	s.Gauge("dcann_coalition_members", "Grants to the coalition that are not known to have ended.", float64(membersIn(status)))
+	s.Gauge("dcann_coalition_gates_failing", "Gates whose last poll failed.", float64(failing))
+	s.Gauge("dcann_coalition_due_seconds", "Unix time at which the next table is due.", float64(status.Due.Unix()))
+	if count := status.Count; count != nil {
+		s.Gauge("dcann_coalition_last_count_seconds", "How long the last count took.", count.Seconds)
+		for _, o := range coalition.Outcomes {
+			s.Gauge("dcann_coalition_last_count_grants", "Grants in the last count, by outcome.", float64(count.Outcomes[o]),
+				"outcome", string(o))
+		}
+	}
 }
 
 func checks(s coalition.Status) readiness.List {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
@@ -64,9 +63,4 @@ func listDamaged(ctx context.Context, g *gate.Gate, scrub bool, w io.Writer) err
 		return err
 	}
 	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
-}
-
-func damagedGauge(g *gate.Gate) prometheus.Collector {
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_gate_damaged_files",
-		Help: "Files whose content is missing or has changed."}, func() float64 { return float64(g.DamagedCount()) })
 }

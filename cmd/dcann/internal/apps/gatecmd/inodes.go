@@ -1,20 +1,10 @@
 package gatecmd
 
-import (
-	"syscall"
-
-	"github.com/prometheus/client_golang/prometheus"
-)
+import "syscall"
 
 // inodeWarning has no count, because the gate logs a warning whenever its text changes.
 const inodeWarning = "less than 10% of the inodes under --data are free, and each customer needs at least four: " +
 	"grow the file system, or move the data to one with more inodes"
-
-var (
-	inodesDesc = prometheus.NewDesc("dcann_gate_inodes",
-		"Inodes of the file system under the data directory that has the smallest share left.", nil, nil)
-	freeInodesDesc = prometheus.NewDesc("dcann_gate_inodes_free", "Free inodes of that file system.", nil, nil)
-)
 
 // inodes counts the inodes of one file system.
 type inodes struct{ free, total uint64 }
@@ -44,19 +34,4 @@ func scarcestInodes(dirs []string) (scarcest inodes) {
 		}
 	}
 	return scarcest
-}
-
-// inodeCollector is a prometheus.Collector for the counts that it returns. It has no metrics while they are not known.
-type inodeCollector func() inodes
-
-func (inodeCollector) Describe(to chan<- *prometheus.Desc) {
-	to <- inodesDesc
-	to <- freeInodesDesc
-}
-
-func (c inodeCollector) Collect(to chan<- prometheus.Metric) {
-	if n := c(); n.known() {
-		to <- prometheus.MustNewConstMetric(inodesDesc, prometheus.GaugeValue, float64(n.total))
-		to <- prometheus.MustNewConstMetric(freeInodesDesc, prometheus.GaugeValue, float64(n.free))
-	}
 }

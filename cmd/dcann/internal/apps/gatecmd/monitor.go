@@ -18,7 +18,6 @@ import (
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -60,24 +59,8 @@ func newMonitor(env *orgrole.Env) *monitor {
 			Help: "Time until the last byte of an answer.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9)}, []string{"route"}),
 	}
 	m.health.Store(&health{reserved: "/" + vault.PathReserved, at: time.Now()})
-
-	gauge := func(name, help string, value func() float64) {
-		env.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
-	}
-	env.Metrics.MustRegister(m.requests, m.seconds, inodeCollector(func() inodes { return m.health.Load().inodes }))
-	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 { return server.OneIf(env.Checks().Err() == nil) })
-	gauge("dcann_gate_warnings", "Warnings that /readyz gives.", func() float64 { return float64(len(env.Checks().Warnings())) })
-	if cert := env.Listener.Certificate(); cert != nil {
-		gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
-			func() float64 { return float64(cert.Expires().Unix()) })
-	}
+	env.Metrics.MustRegister(m.requests, m.seconds)
 	return m
-}
-
-func rotationGauge(g *gate.Gate) prometheus.Collector {
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_gate_rotation_keys_changed",
-		Help: "1 for 72 hours after a change of the provider's rotation keys."},
-		func() float64 { return server.OneIf(g.RotationKeysChanged()) })
 }
 
 // count implements gate.Config.OnAnswer.

@@ -5,13 +5,12 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/auditor/auditstore"
 	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/proof"
@@ -92,7 +91,7 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		return nil, nil, err
 	}
 	p.tookUp(c.Trust)
-	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.watched.collect))
+	p.Metrics.MustRegister(metric.Func(w.Collect), metric.Func(p.watched.collect))
 	return w, &server.Parts{Public: w.Handler(), Checks: p.checks,
 		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
 }
