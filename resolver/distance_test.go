@@ -224,7 +224,7 @@ func TestNodeFailsOnSilenceOrAfterTotal(t *testing.T) {
 				d.serve("node", slowly(c.pause, d.Seal()))
 				if c.fails == 0 {
 					d.mustResolve(d.Vault)
-				} else if got := d.measure(func() { d.wantError(d.Vault, Unreachable, "in time") }).took; got != c.fails {
+				} else if got := d.measure(func() { d.wantError(d.Vault, Unreachable, "timeout") }).took; got != c.fails {
 					d.Errorf("the lookup failed after %s, want %s", got, c.fails)
 				}
 			})
@@ -286,7 +286,7 @@ func TestNeitherDeadlinesNorFailingProvidersOpenBreaker(t *testing.T) {
 		d.wantError(unknownID("xz", -1), Absent, "")
 
 		for range transport.BreakAfter {
-			d.wantFreshError(d.Alice, Unreachable, "in time")
+			d.wantFreshError(d.Alice, Unreachable, "timeout")
 			rogue.Must(0, d.resolver.Forget(d.Alice)) // so that she counts as another customer
 		}
 		d.wantError(unknownID("xz", -2), Absent, "")

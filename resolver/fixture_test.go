@@ -105,11 +105,12 @@ func (f *fixture) wantFreshError(id registry.ID, kind Kind, text string) *Error 
 	return f.wantQueryError(Query{Fresh: true}, id, kind, text)
 }
 
+// wantQueryError expects that text is the code of the cause, or a part of the message.
 func (f *fixture) wantQueryError(q Query, id registry.ID, kind Kind, text string) *Error {
 	f.Helper()
 	r, err := f.resolver.Find(f.Context(), string(id), q)
 	e, ok := errors.AsType[*Error](err)
-	if !ok || r != nil || !errors.Is(err, kind) || !strings.Contains(e.Detail, text) {
+	if !ok || r != nil || !errors.Is(err, kind) || e.CauseCode() != text && !strings.Contains(e.Detail, text) {
 		f.Fatalf("Find(%s) = %+v, %#v; want an error of kind %s with %q", id, r, e, kind, text)
 	}
 	return e

@@ -187,7 +187,7 @@ func TestHostileNodes(t *testing.T) {
 				endless(" ", 10*time.Millisecond)(f)
 			},
 			kind: Unreachable,
-			text: "in time",
+			text: "timeout",
 		},
 		"endless body": {attack: endless(strings.Repeat(" ", 1<<16), time.Microsecond), kind: Unverifiable, text: "longer than"},
 		"wrong type":   {attack: altered("text/html", func(*fixture, *proof.Bundle) {}), kind: Unreachable, text: "text/html"},

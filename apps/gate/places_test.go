@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/gatetest"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/dir"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -342,6 +343,7 @@ func TestLowDiskRefusesUploadsButNotRevocations(t *testing.T) {
 		full.Store(true)
 		s.wantReason(vault.Full, s.put("b", "b"))
 		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 1)
+		s.equal("cause", s.put("b", "b").(*grant.Error).CauseCode(), "disk-full")
 		s.noError(errOf(s.holder().Revoke(t.Context(), g.Name)))
 	})
 }
@@ -446,4 +448,14 @@ func TestSettingsFitTheRegistrysLimits(t *testing.T) {
 	if s.Validate() == nil {
 		t.Error("an outage below proof.MaxAge is accepted")
 	}
+}
+
+func TestUnansweredWriteHasUnknownOutcome(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		holder := s.holder()
+		s.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+		s.equal("a write's cause", cause.Of(holder.Delete(t.Context(), s.path, "a.txt")), cause.OutcomeUnknown)
+		s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
+	})
 }

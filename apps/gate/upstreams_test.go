@@ -23,6 +23,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -267,6 +268,8 @@ func checkUpstreamOutage(s *scene) {
 	s.wantReason(vault.UpstreamFailed, s.put("a.txt", "x"))
 	s.wantReason(vault.UpstreamFailed, holder.Delete(s.Context(), s.path, "a.txt"))
 	s.wantReason(vault.UpstreamFailed, holder.DeletePlace(s.Context(), "purchases", s.path))
+	s.equal("a write's outcome is unknown", cause.Of(s.put("a.txt", "x")) == cause.OutcomeUnknown, true)
+	s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
 
 	s.Pass(10 * time.Second)
 	if warnings := warningsOf(s.vault.Gate.Checks(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {

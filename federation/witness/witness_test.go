@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	formats "github.com/transparency-dev/formats/note"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -360,4 +362,20 @@ func BenchmarkCosign(b *testing.B) {
 		b.ReportMetric(1000*all[len(all)*99/100].Seconds(), name+"-p99-ms")
 	}
 	b.ReportMetric(0, "ns/op")
+}
+
+func TestClientGetsCauseOfRefusal(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	config := configFor(t, r)
+	config.Approve = func(context.Context, string) error {
+		return registry.Errorf(registry.Unavailable, "%v", syscall.ENOSPC)
+	}
+	server := httptest.NewServer(rogue.Must(Open(config)).Handler())
+	defer server.Close()
+
+	_, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Add(t.Context(), r.Seal().Request(0))
+	if cause.Of(err) != cause.DiskFull || cause.MayPass(err) {
+		t.Errorf("got %v with the cause %q, want the witness's full disk", err, cause.Of(err))
+	}
 }

@@ -250,8 +250,11 @@ func TestOperationBatchLimits(t *testing.T) {
 		}
 
 		// An overlong line, or one line too many, fails the whole batch.
-		post([]byte(`"`+strings.Repeat("x", wire.MaxBatchLine)+`"`)).problem(t, registry.TooLarge)
-		post(bytes.Repeat([]byte("1\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
+		first := post([]byte(`"`+strings.Repeat("x", wire.MaxBatchLine)+`"`)).problem(t, registry.TooLarge)
+		last := post(bytes.Repeat([]byte("1\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
+		if first.Cause != "" || last.Cause != "outcome-unknown" {
+			t.Errorf("got the causes %q and %q, want outcome-unknown only once lines were submitted", first.Cause, last.Cause)
+		}
 		post(bytes.Repeat([]byte("\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
 		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch ||
 			got[0].Status != 400 {

@@ -32,7 +32,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 		running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
 		expectRefused := func(a answer) {
 			t.Helper()
-			if p := a.problem(t, registry.Quota); p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
+			if p := a.problem(t, registry.Quota); p.Cause != "rate-limit" || p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
 				t.Errorf("%s: got %+v with %v, want Retry-After 2 in both", a.Request.URL, p, a.Header)
 			}
 		}

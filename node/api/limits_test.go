@@ -76,7 +76,7 @@ func TestRequestLimit(t *testing.T) {
 		}
 
 		a := from("192.0.2.1")
-		if p := a.problem(t, registry.Quota); p.RetryAfter != 1 || a.Header.Get("Retry-After") != "1" {
+		if p := a.problem(t, registry.Quota); p.Cause != "rate-limit" || p.RetryAfter != 1 || a.Header.Get("Retry-After") != "1" {
 			t.Errorf("over the limit: got %+v with %v, want Retry-After 1 in both", p, a.Header)
 		}
 
@@ -148,7 +148,7 @@ func TestCreationLimit(t *testing.T) {
 		// So a second creation succeeds, and only the third is refused.
 		send(draft(nil)).want(t, 201)
 		a := send(draft(nil))
-		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
+		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || p.Cause != "creation-limit" {
 			t.Errorf("over the limit: got %+v, want creationsPerHour named, and a RetryAfter of at least 60", p)
 		}
 

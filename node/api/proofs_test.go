@@ -199,8 +199,8 @@ func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.SealWait = time.Millisecond }})
 		holder, _ := f.passport()
 		op := holder.sign(nil)
-		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {
-			t.Errorf("sealed write: got %q, want it to say that the write was accepted", p.Detail)
+		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); p.Cause != "outcome-unknown" {
+			t.Errorf("sealed write: got the cause %q, want outcome-unknown", p.Cause)
 		}
 		for _, path := range []string{
 			wire.PathCheckpoint,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -73,9 +74,7 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = registry.Errorf(registry.Unavailable, "the node is shutting down: ask another") // from the leader, and no warning
-		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = registry.Errorf(registry.Unavailable, "outcome unknown; the connection to the leader has ended") // nor is this
+		cl.bounded = peerrpc.Planned(registry.Errorf(registry.Unavailable, "the leader stops")) // no warning
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{

@@ -114,7 +114,7 @@ func TestWriteRefusals(t *testing.T) {
 		p.update(nil)
 		p.update(nil)
 		a := send(p.sign(nil).Bytes())
-		if pr := a.problem(t, registry.Quota); pr.RetryAfter < 60 || a.Header.Get("Retry-After") == "" {
+		if pr := a.problem(t, registry.Quota); pr.Cause != "record-limit" || pr.RetryAfter < 60 || a.Header.Get("Retry-After") == "" {
 			t.Errorf("over the quota: got %+v with %v, want a Retry-After of at least 60", pr, a.Header)
 		}
 

@@ -199,6 +199,9 @@ func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
 			if !errors.As(err, &e) || e.Kind != registry.Unavailable || e.RetryAfter <= 0 || ctx.Err() != nil {
 				t.Errorf("a %s without a leader: %v (%v), want Unavailable with RetryAfter, in good time", what, err, ctx.Err())
 			}
+			if cause.Of(err) != cause.NoLeader {
+				t.Errorf("a %s without a leader has the cause %q", what, cause.Of(err))
+			}
 		}
 	})
 }

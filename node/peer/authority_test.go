@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -14,7 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // testAuthority is the folder of one registry's certificates, and its authority.
@@ -170,5 +173,13 @@ func expectErrorWith(t *testing.T, err error, parts ...string) {
 		if !strings.Contains(err.Error(), part) {
 			t.Errorf("error %q, want it to mention %q", err, part)
 		}
+	}
+}
+
+// expectRefusal checks the cause that the named node has sent.
+func expectRefusal(t *testing.T, err error, name string, want cause.Cause) {
+	t.Helper()
+	if dial, ok := errors.AsType[*peerrpc.DialError](err); !ok || dial.Name != name || cause.Of(err) != want {
+		t.Errorf("error %q with the cause %q, want %q from node %s", err, cause.Of(err), want, name)
 	}
 }

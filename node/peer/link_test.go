@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -116,7 +117,7 @@ func TestRaft(t *testing.T) {
 
 		t2.CloseStreams()
 		_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
-		expectErrorWith(t, err, "node n1 at "+m1.Addr(), "node n1 is not accepting connections for Raft")
+		expectRefusal(t, err, "n1", cause.NotAccepting)
 	})
 }
 
@@ -231,7 +232,7 @@ func TestCalls(t *testing.T) {
 		// One server is closed. Then the next one serves on the same mesh.
 		s2.Close()
 		_, err = call(t.Context(), c1, "http://N2.registry.example/")
-		expectErrorWith(t, err, "N2.registry.example", "not accepting connections for calls")
+		expectRefusal(t, err, "N2.registry.example", cause.NotAccepting)
 		serveCalls(t, m2)
 		if _, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil {
 			t.Errorf("call to the second server: got %v, want nil", err)

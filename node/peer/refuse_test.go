@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
@@ -114,7 +115,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 				return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "C")
 			},
 			log:   "not accepting connections for calls",
-			reply: "not accepting connections for calls",
+			reply: "not-accepting: ",
 		},
 		{
 			name: "garbage",
@@ -239,7 +240,7 @@ func TestDialRefuses(t *testing.T) {
 
 		// n1 does not admit n9.
 		_, err = m9.Raft().Dial(raftTarget(m1), 0)
-		expectErrorWith(t, err, "node n1 at "+m1.Addr(), `knows no member named \"n9\"`)
+		expectRefusal(t, err, "n1", cause.NotMember)
 
 		// An impostor has a certificate for n1 from another CA, and admits every node.
 		foreign := newTestAuthority(t)
@@ -337,7 +338,7 @@ func TestMaxConns(t *testing.T) {
 		}
 
 		_, err := dial(kindCalls)
-		expectErrorWith(t, err, "too many connections", "node n1 has 2 connections for calls")
+		expectRefusal(t, err, "n1", cause.TooManyConnections)
 		raft, err := dial(kindRaft)
 		if err != nil {
 			t.Fatalf("dial for Raft while calls are at their limit: got %v, want nil", err)

@@ -68,7 +68,7 @@ func TestStatementsOfAStrandAreLimited(t *testing.T) {
 		s.xa.mustSucceed(s.send(true))
 
 		refusal, _ := errors.AsType[*registry.Error](errorOf(s.send(true)))
-		if refusal == nil || refusal.Kind != registry.Quota || refusal.Head != s.alice.head {
+		if refusal == nil || refusal.CauseCode() != "strand-limit" || refusal.Head != s.alice.head {
 			t.Fatalf("got %#v, want a quota error with the passport's head", refusal)
 		}
 		s.advance(refusal.RetryAfter - time.Minute)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -48,6 +49,7 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 				Head:       "bhead",
 				Country:    "de",
 				RetryAfter: 1500 * time.Millisecond,
+				Cause:      cause.DiskFull,
 			}
 
 			p := wire.ProblemOf(fmt.Errorf("outer: %w", in))
@@ -65,13 +67,15 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 				t.Errorf("got kind %s, want %s", out.Kind, kind)
 			}
 			if kind == registry.Internal {
-				if p.Detail != "" || p.Head != "" || out.Head != "" {
+				if p.Detail != "" || p.Cause != "" || p.Head != "" || out.Head != "" {
 					t.Errorf("got problem %+v, want no details for an internal error", p)
 				}
 				return
 			}
 
 			switch {
+			case out.CauseCode() != "disk-full" || cause.MayPass(out):
+				t.Errorf("got the cause %q, want the other server's disk-full", out.CauseCode())
 			case out.Detail != "outer: what, where, expected":
 				t.Errorf("after the round trip: out.Detail = %v, want outer: what, where, expected", out.Detail)
 			case out.Head != in.Head:

@@ -114,7 +114,7 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 			s.vault.Gate.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler)
 		})
-		s.post(h.apiPath+route, "k", body).expect(503, temporaryError("unreachable"))
+		s.post(h.apiPath+route, "k", body).expect(503, temporaryError("unreachable"), `"cause":"outcome-unknown"`)
 		s.vault.Serve(s.vault.Gate)
 		return s.post(h.apiPath+route, "k", body)
 	}

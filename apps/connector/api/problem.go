@@ -45,9 +45,9 @@ type Problem struct {
 	Status     int          `json:"status"`
 	Detail     string       `json:"detail"`
 	Reason     grant.Reason `json:"reason"`
-	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; never with the reason internal
 	Temporary  bool         `json:"temporary"`           // the same request may succeed later, without anybody's consent
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds
+	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; never with the reason internal
 }
 
 // ErrorLine starts the last line of a record stream that has failed. It is followed by a Problem and "}". No record

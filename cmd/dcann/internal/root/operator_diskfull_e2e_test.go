@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -47,7 +48,7 @@ func TestFullDisk(t *testing.T) {
 	// With only half of --min-free left, writes are refused and reads still work.
 	filler := fillDisk(t, dir, minFree/2)
 	refusal := awaitRefusal(t, func() error { return writes(node, 1) })
-	if !errors.Is(refusal, registry.Unavailable) || !strings.Contains(refusal.Error(), "nearly full") {
+	if !errors.Is(refusal, registry.Unavailable) || cause.Of(refusal) != cause.DiskFull {
 		t.Fatalf("got %v: expected unavailable, and why", refusal)
 	}
 
