@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -36,16 +37,23 @@ func On(target error) func(error) (bool, time.Duration) {
 	return func(err error) (bool, time.Duration) { return errors.Is(err, target), 0 }
 }
 
-// Do calls try until it succeeds or p gives up. It returns the last try's result and error, also if ctx has ended.
+// Do calls try until it succeeds or p gives up. It returns the last try's result and error, also if ctx has ended. If an
+// earlier try may have stored a write, that error has the cause outcome-unknown.
 //
 // The last pause is shortened, so that the last try starts at the limit. A pause that If demands is never shortened: Do
 // gives up at once if that pause would pass the limit or the deadline of ctx.
 func Do[T any](ctx context.Context, p Policy, try func() (T, error)) (T, error) {
 	began := time.Now()
+	var earlier cause.Cause
 	for pause := p.First; ; pause = max(p.First, min(2*pause, p.Max)) {
 		result, err := try()
 		if err == nil {
 			return result, nil
+		}
+		if cause.Of(err) == cause.OutcomeUnknown {
+			earlier = cause.OutcomeUnknown
+		} else {
+			err = earlier.Attach(err)
 		}
 
 		again, atLeast := true, time.Duration(0)

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/dcann/dcann/internal/cause"
 )
 
 func demand(pause time.Duration) func(error) (bool, time.Duration) {
@@ -82,6 +84,20 @@ func TestJitterShortensPausesByAtMostHalf(t *testing.T) {
 		shortest, longest := slices.Min(pauses[1:]), slices.Max(pauses[1:])
 		if err != nil || len(pauses) != 100 || shortest < time.Second/2 || longest > time.Second || shortest == longest {
 			t.Errorf("%d tries with pauses from %v to %v, and the error %v", len(pauses), shortest, longest, err)
+		}
+	})
+}
+
+func TestLaterTryDoesNotHideUnknownOutcome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		next := cause.OutcomeUnknown.Attach(io.EOF)
+		err := Run(t.Context(), Policy{For: time.Minute, First: time.Second}, func() error {
+			failure := next
+			next = cause.RateLimit.Attach(io.ErrClosedPipe)
+			return failure
+		})
+		if cause.Of(err) != cause.OutcomeUnknown || !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("got %v with the cause %q, want the last error with an unknown outcome", err, cause.Of(err))
 		}
 	})
 }

@@ -115,7 +115,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 				return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "C")
 			},
 			log:   "not accepting connections for calls",
-			reply: "not-accepting: ",
+			reply: "not-accepting",
 		},
 		{
 			name: "garbage",
@@ -176,7 +176,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 				if conn != nil {
 					defer conn.Close()
 					if err == nil && tt.reply != "" {
-						if err = readAnswer(conn); err == nil || !strings.Contains(err.Error(), tt.reply) {
+						if err = readAnswer(conn); err == nil || string(cause.Of(err)) != tt.reply && !strings.Contains(err.Error(), tt.reply) {
 							t.Errorf("got the reply %v, want %q", err, tt.reply)
 						}
 					}

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -19,25 +19,16 @@ const (
 // retry calls try until it succeeds, fails with an error that trying again cannot help, or Options.Retry is
 // over. If a node is unavailable, it asks all others before it pauses.
 func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
-	deadline := time.Now().Add(c.options.Retry)
+	policy := retry.Policy{For: c.options.Retry, First: firstPause, Max: lastPause, Jitter: true,
+		If: func(err error) (bool, time.Duration) { return passing(err), retryAfter(err) }}
 	nodes := turns{baseURLs: &c.baseURLs}
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	return retry.Run(ctx, policy, func() error {
 		err := try(&nodes)
 		for err != nil && ctx.Err() == nil && nodes.next(err) {
 			err = try(&nodes)
 		}
-		if err == nil || !passing(err) {
-			return err
-		}
-
-		wait := max(jitter(pause), retryAfter(err))
-		if time.Now().Add(wait).After(deadline) {
-			return err
-		}
-		if !timeutil.Sleep(ctx, wait) {
-			return err
-		}
-	}
+		return err
+	})
 }
 
 // passing reports whether the same call may succeed later.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json/jsontext"
+	"errors"
 	"fmt"
 	"iter"
 	"net/http"
@@ -125,7 +126,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 		return err
 	})
 
-	if s, ok := err.(stopped); ok {
+	if s, ok := errors.AsType[stopped](err); ok {
 		return s.error
 	}
 	return r.writes.explain(err)
