@@ -23,12 +23,26 @@ import (
 // File contents are either blobs, which the gate stores itself, or at an upstream: an existing storage server behind the
 // gate.
 
+// The arguments and results of these operations.
+type (
+	PlaceInfo   = places.Info
+	PlaceFilter = places.Filter
+	DamagedFile = damage.File
+	Orphan      = files.Orphan
+)
+
+// MappedPlace is a place that its provider has added.
+type MappedPlace struct {
+	Path, Folder string
+	Warning      string // not empty if the upstream may lack the folder
+}
+
 // Customers returns the operations on customers and invitations.
 func (g *Gate) Customers() *Customers { return g.customers }
 
 // Places calls fn for each place, in the order of passports, and stops at the first error.
 func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
-	return g.places.Each(ctx, places.Filter(filter), func(p places.Info) error { return fn(PlaceInfo(p)) })
+	return g.places.Each(ctx, filter, fn)
 }
 
 // AddPlace gives a passport the place with this id in a folder that the provider chooses, such as an account's folder in the
@@ -91,7 +105,7 @@ func (g *Gate) Scrub(ctx context.Context) error {
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.Each(ctx, func(_ damage.Version, f damage.File) error { return fn(DamagedFile(f)) })
+	return g.damages.Each(ctx, func(_ damage.Version, f damage.File) error { return fn(f) })
 }
 
 // DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.
@@ -101,13 +115,7 @@ func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
 // lists all blobs, and changes nothing. The error is errors.ErrUnsupported if Blobs is not a storage.Lister, or if the
 // upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	found, err := g.orphans.Of(ctx, passport)
-
-	var all []Orphan
-	for _, orphan := range found {
-		all = append(all, Orphan(orphan))
-	}
-	return all, err
+	return g.orphans.Of(ctx, passport)
 }
 
 // HasPlaces reports whether a gate's store has at least one place. It changes nothing.

@@ -1,12 +1,18 @@
 package gate
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
+)
+
+// What a provider sets for a customer, what the customer uses in a month, and an invitation for a new one.
+type (
+	Profile    = accounts.Profile
+	Usage      = accounts.MonthRow
+	Invitation = accounts.Invitation
 )
 
 // Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
@@ -71,43 +77,4 @@ func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []A
 		from = max(from, last.Unix())
 	}
 	return append(all, Absence{From: rows.TimeOrZero(from)})
-}
-
-// Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider.
-type Profile struct {
-	Label string `json:"label,omitzero"` // such as the customer's name or number
-	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan
-
-	// These override Limits.Bytes and Limits.Files for this customer. 0 means the gate's limit.
-	QuotaBytes int64 `json:"quotaBytes,omitzero"`
-	QuotaFiles int64 `json:"quotaFiles,omitzero"`
-}
-
-// Usage is what a customer has used in a month, in bytes. Sent and Received count the contents of files and listings.
-type Usage struct {
-	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
-	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash
-	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
-	Received int64  `json:"receivedBytes"`  // from the customer and from companies
-}
-
-// Invitation is the provider's view of an invitation. The gate stores only a hash of its code.
-type Invitation struct {
-	ID string `json:"id"`
-	Profile
-	Status   string      `json:"status"` // open, expired or redeemed
-	Created  time.Time   `json:"created,omitzero"`
-	Until    time.Time   `json:"until"`
-	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
-	Redeemed time.Time   `json:"redeemed,omitzero"`
-}
-
-// Compare orders invitations by their creation, and those of one second by their id.
-func (i Invitation) Compare(other Invitation) int {
-	return cmp.Or(i.Created.Compare(other.Created), cmp.Compare(i.ID, other.ID))
-}
-
-func invitationOf(i accounts.Invitation) Invitation {
-	return Invitation{ID: i.ID, Profile: Profile(i.Profile), Status: i.Status, Created: i.Created, Until: i.Until,
-		Passport: i.Passport, Redeemed: i.Redeemed}
 }

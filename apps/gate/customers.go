@@ -46,13 +46,12 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 		return "", Invitation{}, err
 	}
 
-	code, added, err := cs.invitations.Add(ctx, valid, accounts.Profile(profile))
-	return code, invitationOf(added), err
+	return cs.invitations.Add(ctx, valid, profile)
 }
 
 // EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
 func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) error) error {
-	return cs.invitations.Each(ctx, func(i accounts.Invitation) error { return fn(invitationOf(i)) })
+	return cs.invitations.Each(ctx, fn)
 }
 
 // Cancel removes an open or expired invitation by its id.
@@ -98,7 +97,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			return accounts.NoCustomer(passport)
 		}
 
-		c = Customer{Passport: passport, Alias: Alias(passport), Profile: Profile(row.Profile), Status: "active",
+		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
 			Since: rows.TimeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
 			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
 
@@ -115,7 +114,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 		for _, e := range rows.Scan[accounts.MonthRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
 			e.Value.Month = strings.Clone(e.Key)
-			c.Months = append(c.Months, Usage(e.Value))
+			c.Months = append(c.Months, e.Value)
 		}
 		c.Away = absencesOf(row, a, c.Months)
 		return nil
@@ -127,7 +126,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return accounts.UpdateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
 		row := accounts.ReadCustomer(t, passport)
-		edit((*Profile)(&row.Profile))
+		edit(&row.Profile)
 		t.Put(rows.PrefixCustomer+string(passport), row)
 		return cmp.Or(cs.readOnly.Check(), row.Profile.Check())
 	})

@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -25,15 +26,20 @@ import (
 // exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an InvitationRow, and stays afterwards.
 // A third row, under rows.PrefixInvitationID, leads from the invitation's id to the hash.
 
-// Invitation describes an invitation, without its code.
+// Invitation is the provider's view of an invitation. The gate stores only a hash of its code.
 type Invitation struct {
-	ID       string
-	Profile  Profile
-	Status   string // open, expired or redeemed
-	Created  time.Time
-	Until    time.Time
-	Passport registry.ID // the customer that redeemed it
-	Redeemed time.Time
+	ID string `json:"id"`
+	Profile
+	Status   string      `json:"status"` // open, expired or redeemed
+	Created  time.Time   `json:"created,omitzero"`
+	Until    time.Time   `json:"until"`
+	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
+	Redeemed time.Time   `json:"redeemed,omitzero"`
+}
+
+// Compare orders invitations by their creation, and those of one second by their id.
+func (i Invitation) Compare(other Invitation) int {
+	return cmp.Or(i.Created.Compare(other.Created), cmp.Compare(i.ID, other.ID))
 }
 
 // InvitationRow holds an invitation's profile and its redemption. Invitations made by an earlier release lack this row.

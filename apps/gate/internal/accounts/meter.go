@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MonthRow is the stored form of gate.Usage. The JSON tags name the members of its CBOR map.
+// MonthRow is what a customer has used in a month, in bytes. Sent and Received count the contents of files and listings. The JSON
+// tags also name the members of its stored CBOR map.
 type MonthRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
 	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash

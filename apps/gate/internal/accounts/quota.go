@@ -24,7 +24,8 @@ import (
 // KeepDeleted is the time in the trash. It outlasts the three days that a holder has to recover a stolen passport.
 const KeepDeleted = 4 * 24 * time.Hour
 
-// Profile is the stored form of gate.Profile. The JSON tags name the members of its CBOR map.
+// Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider. The JSON tags also
+// name the members of its stored CBOR map.
 type Profile struct {
 	Label string `json:"label,omitzero"` // such as the customer's name or number
 	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan

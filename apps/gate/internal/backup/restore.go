@@ -30,25 +30,47 @@ import (
 // A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to
 // its journal, a file outside the store, and the restore replays the journals on top of the backup.
 
-// Result is the result of a restore or a migration. gate.Restored explains its fields.
+// Result is the result of a restore or a migration.
 type Result struct {
-	Provider registry.ID
-	Time     time.Time
-	Files    bool
-	Journals []JournalReport
+	Provider registry.ID `json:"provider"`
+	Time     time.Time   `json:"time"`    // of the backup
+	Files    bool        `json:"files"`   // whether the backup had the content of files
+	Revoked  int         `json:"revoked"` // grants that the journals have ended since the backup
 
-	Revoked, Replayed, Paused int
-	Damaged, DamagedRows      int
-	Customers                 int
+	// Replayed is the number of other journal entries that were applied: deletions, removals, blocks, and their reversals.
+	Replayed int `json:"replayed"`
+
+	// Paused is the number of grants that are paused until their holders confirm them, because a journal was missing,
+	// too short, or only a copy. Journals says which.
+	Paused int `json:"paused"`
+
+	// Damaged is the number of files that were damaged or missing when the backup was made.
+	Damaged int `json:"damaged,omitzero"`
+
+	// DamagedRows is the number of damaged accounts and grants. Only a rehearsal counts them.
+	DamagedRows int `json:"damagedRows,omitzero"`
+
+	// Customers is the number of customers in the backup.
+	Customers int `json:"customers"`
+
+	journals *[]JournalReport // a pointer keeps Result comparable
 }
 
-// Options converts from gate.RestoreOptions, which explains its fields.
+// Options are the options of Restore.
 type Options struct {
-	Journals      []io.Reader
-	TempDir       string
-	Rehearsal     bool
+	Journals []io.Reader // see gate.Restore
+	TempDir  string      // as in gate.Config
+
+	// Rehearsal is for scratch stores, on which no gate will start. The restore then reads each file back, and checks it.
+	Rehearsal bool
+
+	// JournalCopies are replayed like Journals, but may lack the last entries. If the restore has only a copy of a journal,
+	// or a copy that is longer than the file in Journals, it pauses all grants as for a missing journal.
 	JournalCopies []io.Reader
-	AcceptCopies  bool
+
+	// AcceptCopies prevents that pause, so a grant that was revoked after a copy was made works again. A copy that is
+	// shorter than its journal was at the backup still counts as missing.
+	AcceptCopies bool
 }
 
 // Restore fills an empty store from a backup, as gate.Restore describes.

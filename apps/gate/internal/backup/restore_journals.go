@@ -22,7 +22,7 @@ import (
 // journalInput is a journal that a restore replays.
 type journalInput struct {
 	id    string
-	state JournalState // journalLive or journalCopy
+	state JournalState // JournalLive or JournalCopy
 	lines io.Reader    // after the header
 	read  *journal.PositionReader
 }
@@ -37,9 +37,9 @@ func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 			return nil, err
 		}
 
-		state := journalLive
+		state := JournalLive
 		if i >= len(live) {
-			state = journalCopy
+			state = JournalCopy
 		}
 		journals = append(journals, journalInput{id, state, lines, read})
 	}
@@ -107,14 +107,14 @@ func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix
 // trash are put off.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
-	for _, j := range r.result.Journals {
-		if r.migrating && j.State == journalShort {
+	for _, j := range r.result.Journals() {
+		if r.migrating && j.State == JournalShort {
 			return fmt.Errorf("the revocation journal has %d bytes, but had %d at the backup: "+
 				"point the setting 'revocations' to the journal of the old, read-only gate", j.Size, j.SizeAtBackup)
 		}
 
-		accepted := j.State == journalCopy && r.acceptCopies
-		if j.State != journalLive && !accepted {
+		accepted := j.State == JournalCopy && r.acceptCopies
+		if j.State != JournalLive && !accepted {
 			complete = false
 		}
 	}

@@ -17,12 +17,12 @@ import (
 // JournalState says what a restore had of a journal.
 type JournalState string
 
-// The states of a journal, with the values of gate.JournalState.
+// The states of a journal. If a restore has several files of one journal, the longest decides.
 const (
-	journalLive    JournalState = "live"    // the gate's own file
-	journalCopy    JournalState = "copy"    // a copy, which may lack the last entries
-	journalShort   JournalState = "short"   // less than the journal had at the backup; it counts as missing
-	journalMissing JournalState = "missing" // nothing
+	JournalLive    JournalState = "live"    // the gate's own file
+	JournalCopy    JournalState = "copy"    // a copy, which may lack the last entries
+	JournalShort   JournalState = "short"   // less than the journal had at the backup; it counts as missing
+	JournalMissing JournalState = "missing" // nothing
 )
 
 // JournalReport describes a journal that a restore needed.
@@ -31,6 +31,15 @@ type JournalReport struct {
 	State        JournalState
 	Size         int64 // of the longest file, in bytes
 	SizeAtBackup int64 // 0 if the backup does not know it
+}
+
+// Journals returns the journals that were in use in the hour before the backup, and the given ones that have begun or grown
+// since. They are sorted by id.
+func (r Result) Journals() []JournalReport {
+	if r.journals == nil {
+		return nil
+	}
+	return slices.Clone(*r.journals)
 }
 
 // noteJournalSize notes the size in a backup's row under rows.PrefixJournalOffset or rows.PrefixReplayed. It skips damaged rows.
@@ -72,17 +81,19 @@ func (r *restore) reportJournals(ctx context.Context, given map[string]journalIn
 
 	var all []JournalReport
 	for _, id := range needed {
-		j := JournalReport{ID: id, State: journalMissing, SizeAtBackup: r.journalSizes[id]}
+		j := JournalReport{ID: id, State: JournalMissing, SizeAtBackup: r.journalSizes[id]}
 		if input, found := given[id]; found {
 			j.State = input.state
 			j.Size = input.read.Offset()
 			if j.Size < j.SizeAtBackup {
-				j.State = journalShort
+				j.State = JournalShort
 			}
 		}
 		all = append(all, j)
 	}
-	r.result.Journals = all
+	if all != nil {
+		r.result.journals = &all
+	}
 	return nil
 }
 

@@ -25,15 +25,15 @@ import (
 // A file is a row in the store that refers to a blob, which has the content. A file is either live, in a place (the folder
 // of one strand of a holder's data), or deleted and still in the trash.
 
-// File describes a damaged file. It converts to gate.DamagedFile.
+// File is a file whose content a gate has found missing or changed.
 type File struct {
-	Passport registry.ID
-	Path     string // of the place
-	Name     string // of the file
-	Deleted  bool   // it is a version in the trash
-	Blob     string // its name in the directory of files or in the bucket
-	Why      string // missing, unreadable, size or digest
-	Since    time.Time
+	Passport registry.ID `json:"passport"`
+	Path     string      `json:"path"`             // of the place
+	Name     string      `json:"name"`             // of the file
+	Deleted  bool        `json:"deleted,omitzero"` // it is a version in the trash
+	Blob     string      `json:"blob"`             // its name in the directory of files or in the bucket
+	Why      string      `json:"why"`              // missing, unreadable, size or digest
+	Since    time.Time   `json:"since"`
 }
 
 // Kind is an error that says what is wrong with a blob.

@@ -20,13 +20,14 @@ import (
 // or to places (customers' folders) at an upstream, a storage server behind the gate. The names of both contain hashes that
 // identify the customer: see Origin.
 
-// Orphan is a blob or folder that no row refers to. It converts to gate.Orphan.
+// Orphan is a blob, or a place's folder at an upstream, that no row refers to. If a restore or a failover takes the store
+// back in time, the files stored since then become orphans. So an orphan may be somebody's only copy.
 type Orphan struct {
-	Name string // of the blob, or the path of the folder
+	Name string `json:"name"` // of the blob, or the path of the folder
 
 	// Traceable is true if a gate of this provider encoded the customer in the name. Erasing that customer then removes the
 	// orphan.
-	Traceable bool
+	Traceable bool `json:"traceable"`
 }
 
 // Orphans finds orphans.

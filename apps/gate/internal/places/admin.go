@@ -22,17 +22,17 @@ import (
 // there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
 // folder.
 
-// Info describes a place. It converts to gate.PlaceInfo.
+// Info is the provider's view of a place. With an upstream, Files and Bytes are 0.
 type Info struct {
-	Passport registry.ID
-	ID       string
-	Path     string
-	Folder   string // at the upstream, if it differs from Path
-	Files    int64
-	Bytes    int64
-	Created  time.Time
-	Deleted  bool // it is in the trash
-	Blocked  bool
+	Passport registry.ID `json:"passport"`
+	ID       string      `json:"id"`
+	Path     string      `json:"path"`
+	Folder   string      `json:"folder,omitzero"` // at the upstream, if it differs from Path
+	Files    int64       `json:"files"`
+	Bytes    int64       `json:"bytes"`
+	Created  time.Time   `json:"created"`
+	Deleted  bool        `json:"deleted,omitzero"` // it is in the trash
+	Blocked  bool        `json:"blocked,omitzero"`
 }
 
 // Mapped is a place that its provider has added.
@@ -40,7 +40,7 @@ type Mapped struct {
 	Path, Folder string
 }
 
-// Filter selects places. It converts from gate.PlaceFilter.
+// Filter selects places. The zero value selects all.
 type Filter struct {
 	Passport registry.ID
 
