@@ -363,7 +363,7 @@ func TestForeignStoreIsRefused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {
-			s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return put(tx, keyHead, h) }))
+			s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return storage.PutJSON(tx, keyHead, h) }))
 			if err := s.restart(nil); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}

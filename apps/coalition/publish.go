@@ -266,7 +266,7 @@ func (c *Coalition) releaseTable(ctx context.Context, period compare.Period, tab
 func (c *Coalition) load(ctx context.Context) error {
 	return c.Rows.View(ctx, func(rows storage.Reader) error {
 		var r release
-		found, err := get(rows, keyNewest, &r)
+		found, err := storage.GetJSON(rows, keyNewest, &r)
 		if found {
 			return c.serve(&r)
 		}

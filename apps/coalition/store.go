@@ -62,36 +62,16 @@ type change struct {
 
 type store struct{ rows storage.Rows }
 
-// get decodes a row into v. It leaves v unchanged if the row does not exist.
-func get(r storage.Reader, key string, v any) (found bool, err error) {
-	text, err := r.Get(key)
-	if errors.Is(err, storage.ErrNotFound) {
-		return false, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(text, v)
-	}
-	return err == nil, err
-}
-
-func put(t storage.Tx, key string, v any) error {
-	text, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return t.Put(key, text)
-}
-
 // open checks the store's format and owner, or initializes a new store. It returns the store's creation time.
 func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Time, error) {
 	h := head{format, id, now}
 	found := false
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
-		text, _ := r.Get(keyHead) // get reports the error
+		text, _ := r.Get(keyHead) // GetJSON reports the error
 		if err := formatversion.CheckJSON("the coalition's data", text, format); err != nil {
 			return err
 		}
-		found, err = get(r, keyHead, &h)
+		found, err = storage.GetJSON(r, keyHead, &h)
 		return err
 	})
 
@@ -100,7 +80,7 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 		err = registry.Errorf(registry.Invalid, "the stored data belongs to the coalition %s, not to this one: use another directory",
 			h.Coalition)
 	case err == nil && !found:
-		err = s.rows.Update(ctx, func(t storage.Tx) error { return put(t, keyHead, h) })
+		err = s.rows.Update(ctx, func(t storage.Tx) error { return storage.PutJSON(t, keyHead, h) })
 	}
 	return h.Founded, err
 }
@@ -111,13 +91,13 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release
-		if _, err := get(t, keyNewest, &last); err != nil {
+		if _, err := storage.GetJSON(t, keyNewest, &last); err != nil {
 			return err
 		}
 		if last.End.After(start) {
 			return fmt.Errorf("the comparison table for %s is published already", last.Period)
 		}
-		return put(t, keyNewest, r)
+		return storage.PutJSON(t, keyNewest, r)
 	})
 }
 
@@ -146,7 +126,7 @@ func scan[T any](ctx context.Context, s store, prefix string, each func(key stri
 func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
 	var row gateRow
 	read := func(r storage.Reader) error {
-		_, err := get(r, prefixGate+string(provider), &row)
+		_, err := storage.GetJSON(r, prefixGate+string(provider), &row)
 		return err
 	}
 	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= most {
@@ -157,13 +137,16 @@ func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*str
 		if err := read(t); err != nil { // read again, because a member may have joined
 			return err
 		}
-		return put(t, prefixGate+string(provider), gateRow{Cursor: cursor, Members: row.Members})
+		return storage.PutJSON(t, prefixGate+string(provider), gateRow{Cursor: cursor, Members: row.Members})
 	})
 }
 
 // has reports whether a grant is a member.
 func (s store) has(ctx context.Context, m member) (found bool, _ error) {
-	err := s.rows.View(ctx, func(r storage.Reader) (err error) { found, err = get(r, m.key(), new(int64)); return err })
+	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
+		found, err = storage.GetJSON(r, m.key(), new(int64))
+		return err
+	})
 	return found, err
 }
 
@@ -177,12 +160,12 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 	var crowded error
 	err := s.rows.Update(ctx, func(t storage.Tx) error {
 		var row gateRow
-		if _, err := get(t, prefixGate+string(provider), &row); err != nil {
+		if _, err := storage.GetJSON(t, prefixGate+string(provider), &row); err != nil {
 			return err
 		}
 
 		for _, c := range changes {
-			known, err := get(t, c.key(), new(int64))
+			known, err := storage.GetJSON(t, c.key(), new(int64))
 			switch {
 			case err != nil || known == c.live:
 			case known:
@@ -195,7 +178,7 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 				}
 			default:
 				row.Members++
-				err = put(t, c.key(), now.Unix())
+				err = storage.PutJSON(t, c.key(), now.Unix())
 			}
 			if err != nil {
 				return err
@@ -205,7 +188,7 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 		if cursor != "" {
 			row.Cursor = cursor
 		}
-		return put(t, prefixGate+string(provider), row)
+		return storage.PutJSON(t, prefixGate+string(provider), row)
 	})
 	if err != nil {
 		return err

@@ -179,21 +179,9 @@ func (s Settings) Check(id registry.ID) error {
 		return err
 	}
 	c, err := assemble(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
-		Rows: discard{}, Resolver: new(resolver.Resolver)})
+		Rows: storage.Discard{}, Resolver: new(resolver.Resolver)})
 	if err == nil {
 		c.Close()
 	}
 	return err
 }
-
-// discard is a store that stays empty.
-type discard struct {
-	storage.Rows
-	storage.Tx
-}
-
-func (d discard) Update(_ context.Context, fn func(storage.Tx) error) error { return fn(d) }
-func (discard) Get(string) ([]byte, error)                                  { return nil, storage.ErrNotFound }
-func (discard) Scan(string, string, func(string, []byte) bool) error        { return nil }
-func (discard) Lock(string) error                                           { return nil }
-func (discard) Put(string, []byte) error                                    { return nil }

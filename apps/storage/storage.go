@@ -142,3 +142,16 @@ func CheckName(name string) error {
 type SettingError string
 
 func (e SettingError) Error() string { return string(e) }
+
+// Discard is a Rows, and its Tx, that stays empty.
+type Discard struct{}
+
+func (d Discard) View(_ context.Context, fn func(Reader) error) error     { return fn(d) }
+func (d Discard) Snapshot(_ context.Context, fn func(Reader) error) error { return fn(d) }
+func (d Discard) Update(_ context.Context, fn func(Tx) error) error       { return fn(d) }
+func (Discard) Close() error                                              { return nil }
+func (Discard) Get(string) ([]byte, error)                                { return nil, ErrNotFound }
+func (Discard) Scan(string, string, func(string, []byte) bool) error      { return nil }
+func (Discard) Lock(string) error                                         { return nil }
+func (Discard) Put(key string, _ []byte) error                            { return CheckKey(key) }
+func (Discard) Delete(string) error                                       { return nil }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -121,7 +120,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 		return err
 	}
 
-	found, err := readKey(tx, t.id, &t.keyRow)
+	found, err := storage.GetJSON(tx, rowKeys+t.id, &t.keyRow)
 	switch {
 	case err != nil:
 		return err
@@ -142,7 +141,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	}
 
 	t.Until = now.Add(leaseTime)
-	return writeKey(tx, t.id, t.keyRow)
+	return storage.PutJSON(tx, rowKeys+t.id, t.keyRow)
 }
 
 // settle ends the lease. If nothing was stored, it deletes the key so that it can be reused.
@@ -151,37 +150,18 @@ func (t *attempt) settle(tx storage.Tx) error {
 		return err
 	}
 	var stored keyRow
-	if found, err := readKey(tx, t.id, &stored); !found || !stored.Until.Equal(t.Until) { // it has expired, or was taken over
+	found, err := storage.GetJSON(tx, rowKeys+t.id, &stored)
+	if !found || !stored.Until.Equal(t.Until) { // it has expired, or was taken over
 		return err
 	}
 	t.Until = time.Time{}
 	if t.Sent {
-		return writeKey(tx, t.id, t.keyRow)
+		return storage.PutJSON(tx, rowKeys+t.id, t.keyRow)
 	}
 	return errors.Join(tx.Delete(rowKeys+t.id), tx.Delete(ageKey(t.Began)+t.id))
 }
 
 func ageKey(began time.Time) string { return fmt.Sprintf("%s%09x/", rowAges, began.Unix()) }
-
-func readKey(tx storage.Tx, id string, row *keyRow) (found bool, _ error) {
-	value, err := tx.Get(rowKeys + id)
-	switch {
-	case errors.Is(err, storage.ErrNotFound):
-		return false, nil
-	case err != nil:
-		return false, err
-	}
-	err = json.Unmarshal(value, row)
-	return err == nil, err
-}
-
-func writeKey(tx storage.Tx, id string, row keyRow) error {
-	value, err := json.Marshal(row)
-	if err != nil {
-		return err
-	}
-	return tx.Put(rowKeys+id, value)
-}
 
 // expire deletes up to 32 keys that were first used before the given time.
 func expire(tx storage.Tx, before time.Time) error {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -39,7 +38,8 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 	case p.State == Suspended:
 		return s.connect(ctx, p, nil)
 	default:
-		return s.connect(ctx, p, s.accesses.get(p.Grant))
+		cached, _ := s.accesses.GetIfPresent(p.Grant)
+		return s.connect(ctx, p, cached)
 	}
 }
 
@@ -53,7 +53,7 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	}
 
 	if refusal == nil {
-		s.accesses.put(a.Grant().Name, a)
+		s.accesses.Set(a.Grant().Name, a)
 	}
 	if err := s.noteAnswer(ctx, p, a, refusal); err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 // the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	g := p.stored()
-	cached := s.accesses.get(p.Grant)
+	cached, _ := s.accesses.GetIfPresent(p.Grant)
 	if cached != nil {
 		g = cached.Grant() // reads need the whole grant
 	}
@@ -80,10 +80,10 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	// Drop the cached access, because the vault may allow less than before. Keep it during an outage, when the next
 	// read needs it.
 	if !Passing(refusal) {
-		s.accesses.put(p.Grant, nil)
+		s.accesses.Invalidate(p.Grant)
 	}
 	if refusal == nil && cached != nil {
-		s.accesses.put(a.Grant().Name, a)
+		s.accesses.Set(a.Grant().Name, a)
 	}
 	return s.noteAnswer(ctx, p, a, refusal)
 }
@@ -201,7 +201,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
 	for ref, g := range released { // unlike the job, this call knows the passport, so it can follow a successor
-		s.accesses.put(g.Name, nil)
+		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
 			_ = s.Jobs().Done(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
 		}
@@ -211,37 +211,3 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 // maxAccesses bounds the cache of accesses, each of which takes a few KiB.
 const maxAccesses = 4096
-
-// accesses caches tokens and verified grants.
-type accesses struct {
-	mu     sync.Mutex
-	byName map[grant.Name]*company.Access
-}
-
-func (c *accesses) get(name grant.Name) *company.Access {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.byName[name]
-}
-
-// put caches a, or removes the entry if a is nil. A full cache evicts a random entry.
-func (c *accesses) put(name grant.Name, a *company.Access) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	delete(c.byName, name)
-	if a == nil {
-		return
-	}
-
-	if c.byName == nil {
-		c.byName = map[grant.Name]*company.Access{}
-	}
-	if len(c.byName) >= maxAccesses {
-		for other := range c.byName {
-			delete(c.byName, other)
-			break
-		}
-	}
-	c.byName[name] = a
-}

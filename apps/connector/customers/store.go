@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/maypok86/otter/v2"
+
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -40,7 +42,7 @@ type Options struct {
 type Store struct {
 	db       *db
 	company  *company.Company
-	accesses accesses
+	accesses *otter.Cache[grant.Name, *company.Access] // tokens and verified grants
 }
 
 // Open checks that the rows belong to this company. It initializes an empty store for the company.
@@ -60,6 +62,7 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 
 	_, exclusive := rows.(storage.Exclusive)
 	s := &Store{db: &db{rows: rows, options: o, shared: !exclusive}, company: c}
+	s.accesses = otter.Must(&otter.Options[grant.Name, *company.Access]{MaximumSize: maxAccesses})
 	err := s.db.update(ctx, func(t *tx) {
 		var own formatRow
 		switch found := t.get(keyFormat, &own); {

@@ -13,8 +13,6 @@ import (
 	"github.com/dcann/dcann/apps/connector/login"
 	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/apps/storage"
-	"github.com/dcann/dcann/apps/storage/boltdb"
-	"github.com/dcann/dcann/apps/storage/postgres"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
@@ -23,7 +21,6 @@ import (
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/registry"
 )
 
 const rowsFile = "connector.db"
@@ -101,28 +98,13 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 		}}, nil
 }
 
-// openRows opens the store. The caller has locked data. No message shows the URL, which may hold a password.
+// openRows opens the store. The caller has locked data.
 func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 	path := filepath.Join(data, rowsFile)
-	if store == "" {
-		rows, err := boltdb.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		return rows, nil
-	}
-
-	if _, err := os.Stat(path); err == nil { // all its customers would seem to be gone
+	if _, err := os.Stat(path); err == nil && store != "" { // all its customers would seem to be gone
 		return nil, program.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)
 	}
-
-	rows, err := postgres.Open(ctx, store)
-	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
-		return nil, program.Usagef("--store: %v", err)
-	} else if err != nil { // the server may only be late, so a service manager tries again
-		return nil, registry.Errorf(registry.Unavailable, "--store: %v", err)
-	}
-	return rows, nil
+	return orgrole.OpenRows(ctx, store, path)
 }

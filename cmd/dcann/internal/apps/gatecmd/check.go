@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
@@ -106,7 +107,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 
 	var err error
 	if s.store != "" {
-		if open.rows, err = s.openRows(ctx, ""); err == nil {
+		if open.rows, err = orgrole.OpenRows(ctx, s.store, ""); err == nil {
 			err = tryRows(ctx, open.rows)
 		}
 		r.add("store", "write and read", "", err)

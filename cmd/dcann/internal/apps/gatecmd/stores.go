@@ -16,10 +16,9 @@ import (
 	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/apps/storage/bucket"
 	"github.com/dcann/dcann/apps/storage/dir"
-	"github.com/dcann/dcann/apps/storage/postgres"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
-	"github.com/dcann/dcann/registry"
 )
 
 // The names in the data directory.
@@ -75,27 +74,12 @@ func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) 
 	open := new(stores)
 	err := s.openFiles(ctx, data, open)
 	if err == nil {
-		open.rows, err = s.openRows(ctx, data)
+		open.rows, err = orgrole.OpenRows(ctx, s.store, filepath.Join(data, rowsFile))
 	}
 	if err != nil {
 		return nil, errors.Join(err, open.close())
 	}
 	return open, nil
-}
-
-func (s *storeSettings) openRows(ctx context.Context, data string) (storage.Rows, error) {
-	if s.store == "" {
-		rows, err := boltdb.Open(filepath.Join(data, rowsFile))
-		if err != nil {
-			return nil, err
-		}
-		return rows, nil
-	}
-	rows, err := postgres.Open(ctx, s.store)
-	if err != nil {
-		return nil, remoteError("--store", err)
-	}
-	return rows, nil
 }
 
 // checkSwitch refuses a --store without places while the data directory has some. All customers would find their
@@ -106,7 +90,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 		return nil
 	}
 	if used, err := gate.HasPlaces(ctx, rows); err != nil {
-		return remoteError("--store", err)
+		return orgrole.RemoteError("--store", err)
 	} else if used {
 		return nil
 	}
@@ -144,7 +128,7 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 		options.TempDir = data // the system's may be in memory
 		blobs, err := bucket.Open(ctx, s.bucket, options)
 		if err != nil {
-			return remoteError("--bucket", err)
+			return orgrole.RemoteError("--bucket", err)
 		}
 		open.blobs = blobs
 	default:
@@ -155,15 +139,6 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 		open.blobs = blobs
 	}
 	return nil
-}
-
-// remoteError is the error of a store on another server. That may only be late, so a service manager tries again,
-// unless the setting is malformed.
-func remoteError(flag string, err error) error {
-	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
-		return program.Usagef("%s: %v", flag, err)
-	}
-	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
 }
 
 func (s *stores) close() (err error) {

@@ -12,7 +12,7 @@ import (
 
 // verify reads a backup to its end as a restore would, into stores that keep nothing.
 func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
-	got, err := gate.Restore(ctx, backup, noRows{}, noBlobs{}, gate.RestoreOptions{})
+	got, err := gate.Restore(ctx, backup, storage.Discard{}, noBlobs{}, gate.RestoreOptions{})
 	if err == nil {
 		_, err = io.Copy(io.Discard, backup)
 	}
@@ -29,19 +29,6 @@ func verdict(r gate.Restored) string {
 	}
 	return fmt.Sprintf(`WARNING: it has no good copy of %d of the files: "dcann gate file damaged" lists them`, r.Damaged)
 }
-
-// noRows is a storage.Rows, and its storage.Tx, that stays empty.
-type noRows struct{}
-
-func (n noRows) View(_ context.Context, fn func(storage.Reader) error) error     { return fn(n) }
-func (n noRows) Snapshot(_ context.Context, fn func(storage.Reader) error) error { return fn(n) }
-func (n noRows) Update(_ context.Context, fn func(storage.Tx) error) error       { return fn(n) }
-func (noRows) Close() error                                                      { return nil }
-func (noRows) Get(string) ([]byte, error)                                        { return nil, storage.ErrNotFound }
-func (noRows) Scan(string, string, func(string, []byte) bool) error              { return nil }
-func (noRows) Lock(string) error                                                 { return nil }
-func (noRows) Put(key string, _ []byte) error                                    { return storage.CheckKey(key) }
-func (noRows) Delete(string) error                                               { return nil }
 
 // noBlobs is a storage.Blobs that stays empty.
 type noBlobs struct{}

@@ -3,13 +3,18 @@ package orgrole
 
 import (
 	"context"
+	"errors"
 
 	"github.com/dcann/dcann/apps/orgserver"
+	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+	"github.com/dcann/dcann/apps/storage/postgres"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -82,4 +87,30 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 		Registries: &orgserver.Registries{File: trusted.File, Zone: trusted.Zone, ZoneRefresh: trusted.ZoneRefresh,
 			Options: resolver.Options{Refresh: trusted.Refresh, Transport: trusted.Transport}}}
 	return s.Open(ctx, open)
+}
+
+// OpenRows opens the database of --store, or the file at path if that is empty. No message shows the URL, which may hold a password.
+func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
+	if store == "" {
+		rows, err := boltdb.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		return rows, nil
+	}
+
+	rows, err := postgres.Open(ctx, store)
+	if err != nil {
+		return nil, RemoteError("--store", err)
+	}
+	return rows, nil
+}
+
+// RemoteError is the error of a store on another server. That may only be late, so a service manager tries again,
+// unless the setting is malformed.
+func RemoteError(flag string, err error) error {
+	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
+		return program.Usagef("%s: %v", flag, err)
+	}
+	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
 }
