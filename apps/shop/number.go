@@ -1,10 +1,7 @@
 package shop
 
 import (
-	"crypto/rand"
-	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry/dpv"
@@ -32,16 +29,7 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	id := rand.Text()
-	link := request.Link(s.Wallet)
-	s.keep(id, visit{request: request})
-	http.SetCookie(w, &http.Cookie{Name: numberCookie, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
-		Secure: strings.HasPrefix(s.URL, "https:")})
-
-	w.Header().Set("Location", link)
-	w.Header().Set("Content-Type", "text/plain")
-	w.WriteHeader(http.StatusSeeOther)
-	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
+	s.sendToWallet(w, numberCookie, request)
 	return nil
 }
 

@@ -148,17 +148,22 @@ func (s *Shop) ask(w http.ResponseWriter, r *http.Request, shapes []string, sinc
 		return err
 	}
 
+	s.sendToWallet(w, cookieName, request)
+	return nil
+}
+
+// sendToWallet keeps a request in a new session, under the cookie with this name, and sends the browser to the wallet.
+func (s *Shop) sendToWallet(w http.ResponseWriter, cookie string, request *grant.Request) {
 	id := rand.Text()
 	link := request.Link(s.Wallet)
 	s.keep(id, visit{request: request})
-	http.SetCookie(w, &http.Cookie{Name: cookieName, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
+	http.SetCookie(w, &http.Cookie{Name: cookie, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: strings.HasPrefix(s.URL, "https:")})
 
 	w.Header().Set("Location", link)
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(http.StatusSeeOther)
 	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
-	return nil
 }
 
 // back handles the wallet's response. Accept fetches the grant from the customer's vault, and verifies it.

@@ -49,11 +49,8 @@ type companies struct {
 	guarded, local http.RoundTripper
 }
 
-func (c companies) Countries(ctx context.Context) (codes []registry.Country) {
-	for _, country := range c.host.resolver.Countries(ctx) {
-		codes = append(codes, country.Code)
-	}
-	return codes
+func (c companies) Countries(ctx context.Context) []registry.Country {
+	return c.host.resolver.CountryCodes(ctx)
 }
 
 func (c companies) Recipients(ctx context.Context, code registry.Country) ([]registry.ID, error) {

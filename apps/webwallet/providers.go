@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
 	resolverserver "github.com/dcann/dcann/resolver/server"
 )
@@ -35,43 +34,32 @@ func providerOf(c resolverserver.Country, r *resolver.Result) provider {
 	return entry
 }
 
-func providersOf(c resolverserver.Country, found []*resolver.Result) (all []provider) {
-	for _, r := range found {
-		all = append(all, providerOf(c, r))
+// listsOf returns the cache of the active organisations with this role.
+func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
+	return &providerLists{
+		list: func(ctx context.Context, c resolverserver.Country) (all []provider, _ error) {
+			found, err := server.Active(ctx, c, role)
+			for _, r := range found {
+				all = append(all, providerOf(c, r))
+			}
+			return all, err
+		},
+		prove: func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
+			r, err := server.Prove(ctx, id)
+			if !resolverserver.IsActive(resolver.Party(r, err), role) {
+				return provider{}, false
+			}
+			return providerOf(c, r), true
+		},
 	}
-	return all
-}
-
-// prover returns a function to use as providerLists.prove. The function accepts an organisation only if active returns
-// true for its verified record.
-func (h *Host) prover(active func(*grant.Party) bool) func(context.Context, resolverserver.Country,
-	registry.ID) (provider, bool) {
-	return func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
-		r, err := h.resolver.Prove(ctx, id)
-		party := resolver.Party(r, err)
-		if !active(&party) {
-			return provider{}, false
-		}
-		return providerOf(c, r), true
-	}
-}
-
-func (h *Host) scanProviders(ctx context.Context, c resolverserver.Country) ([]provider, error) {
-	found, err := h.resolver.Providers(ctx, c)
-	return providersOf(c, found), err
-}
-
-func (h *Host) scanAttestors(ctx context.Context, c resolverserver.Country) ([]provider, error) {
-	found, err := h.resolver.Attestors(ctx, c)
-	return providersOf(c, found), err
 }
 
 func (h *Host) listProviders(w http.ResponseWriter, r *http.Request) error {
-	return h.listAll(w, r, "providers", &h.providers, h.SuggestedVault)
+	return h.listAll(w, r, "providers", h.providers, h.SuggestedVault)
 }
 
 func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
-	return h.listAll(w, r, "attestors", &h.attestors, "")
+	return h.listAll(w, r, "attestors", h.attestors, "")
 }
 
 // listAll serves the lists of all countries as one JSON field, whose name is given by member. The field "unreachable"

@@ -63,7 +63,8 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 	return all
 }
 
-func (s *Server) countryCodes(ctx context.Context) (codes []registry.Country) {
+// CountryCodes returns the codes of Countries.
+func (s *Server) CountryCodes(ctx context.Context) (codes []registry.Country) {
 	for _, c := range s.Countries(ctx) {
 		codes = append(codes, c.Code)
 	}
@@ -75,7 +76,7 @@ func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper
 	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
 		Clients:   &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
 		Zone:      func() *federation.Zone { return nil },
-		Countries: func() []registry.Country { return s.countryCodes(context.Background()) }}
+		Countries: func() []registry.Country { return s.CountryCodes(context.Background()) }}
 	if s.zone != nil {
 		c.Zone = s.zone.Zone
 	}
@@ -87,21 +88,12 @@ const (
 	proofsAtOnce = 8
 )
 
-// Providers returns the active providers of a country. Each record is verified, but the list is not: a node can omit a
-// provider, though it cannot add one. An error means that the list is incomplete, as it is beyond 1,000 providers. The result
-// then still has the providers that were verified.
+// Active returns a country's active providers or attestors. Each record is verified, but the list is not: a node can omit an
+// organisation, though it cannot add one. An error means that the list is incomplete, as it is beyond 1,000 entries. The result
+// then still has those that were verified.
 //
 // The registry examines all its organisations for this list, 10,000 a second at its default rate limit.
-func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, error) {
-	return s.active(ctx, c, registry.RoleProvider)
-}
-
-// Attestors is like Providers, for attestors.
-func (s *Server) Attestors(ctx context.Context, c Country) ([]*resolver.Result, error) {
-	return s.active(ctx, c, registry.RoleAttestor)
-}
-
-func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
+func (s *Server) Active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
 	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 
 	found := make([]*resolver.Result, len(listed))
@@ -122,7 +114,7 @@ func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*
 func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry, role registry.Role) (*resolver.Result, error) {
 	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
 	party := resolver.Party(r, err)
-	if !isActive(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
+	if !IsActive(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
 		r, err = s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true, Fresh: true})
 		party = resolver.Party(r, err)
 	}
@@ -130,13 +122,14 @@ func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry
 	if party.Unproved != nil { // the record could not be verified
 		return nil, party.Unproved
 	}
-	if !isActive(party, role) {
+	if !IsActive(party, role) {
 		return nil, nil
 	}
 	return r, nil
 }
 
-func isActive(p grant.Party, role registry.Role) bool {
+// IsActive reports whether p is an active provider or attestor, as role says.
+func IsActive(p grant.Party, role registry.Role) bool {
 	switch role {
 	case registry.RoleProvider:
 		return p.ActiveProvider()

@@ -84,7 +84,7 @@ func TestListsAreWholeOrSaySo(t *testing.T) {
 	}{{1, 0, false}, {3, 1, false}, {5, 1, true}} {
 		node.Show(sparseList(r, test.failsAt))
 
-		found, err := s.Providers(t.Context(), country)
+		found, err := s.Active(t.Context(), country, registry.RoleProvider)
 		if len(found) != test.vaults || (err == nil) != test.complete {
 			t.Errorf("%+v: got %d providers, %v", test, len(found), err)
 		}
@@ -111,7 +111,7 @@ func TestSuspendedProviderInStaleListIsLeftOut(t *testing.T) {
 	r.SetStatus(merkle.TypeSuspended, registry.OrgSuspended)
 	node.Show(sparseList(r, 5))
 
-	found, err := s.Providers(t.Context(), s.Countries(t.Context())[0])
+	found, err := s.Active(t.Context(), s.Countries(t.Context())[0], registry.RoleProvider)
 	if len(found) != 0 || err != nil {
 		t.Errorf("got %d providers and the error %#v, want none and nil", len(found), err)
 	}

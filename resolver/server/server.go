@@ -131,7 +131,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
 	}
 	if c.FollowAll {
-		options.FollowListed = func() []registry.Country { return s.countryCodes(context.Background()) }
+		options.FollowListed = func() []registry.Country { return s.CountryCodes(context.Background()) }
 	}
 	s.resolver = resolver.New(trust, options)
 
@@ -142,7 +142,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Deadline: c.Deadline,
 		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge,
-		Countries: s.countryCodes, Follows: c.follows()}, log)
+		Countries: s.CountryCodes, Follows: c.follows()}, log)
 	if err != nil {
 		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())
