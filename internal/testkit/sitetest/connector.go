@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
 // Visit sends a form, or GET without one. It follows no redirect, and returns the answer's body and location.
@@ -26,9 +28,7 @@ func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body,
 		res, err = c.PostForm(address, form)
 	}
 
-	s.Must(err)
-	defer res.Body.Close()
-	text, err := io.ReadAll(res.Body)
+	res, text, err := probe.Read(res, err)
 	s.Must(err)
 	if res.StatusCode >= 400 {
 		s.T.Fatalf("%s: %s\n%s", address, res.Status, text)
@@ -123,10 +123,7 @@ func (s *Site) Customers(api string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
 	s.Must(err)
 	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))
-	res, err := (&http.Client{Timeout: Timeout}).Do(r)
-	s.Must(err)
-	defer res.Body.Close()
-	body, err := io.ReadAll(res.Body)
+	_, body, err := probe.Read((&http.Client{Timeout: Timeout}).Do(r))
 	s.Must(err)
 	return s.JSONValues(string(body))
 }

@@ -5,7 +5,6 @@ package sitetest
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -169,13 +169,11 @@ func (s *Site) AwaitText(url, want string) (body string) {
 
 // Get returns the status and the body of a response.
 func Get(url string) (status int, body string, err error) {
-	res, err := (&http.Client{Timeout: Timeout}).Get(url)
+	res, text, err := probe.Read((&http.Client{Timeout: Timeout}).Get(url))
 	if err != nil {
 		return 0, "", err
 	}
-	defer res.Body.Close()
-	text, err := io.ReadAll(res.Body)
-	return res.StatusCode, string(text), err
+	return res.StatusCode, string(text), nil
 }
 
 // Address reserves a free address on loopback.

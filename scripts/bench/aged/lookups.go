@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
 // lookup is a form of request. Its path and body have the placeholders of passport.expand.
@@ -108,12 +109,7 @@ func send(ctx context.Context, c *http.Client, method, url, body string) error {
 		request.Header.Set("Content-Type", "application/json")
 	}
 
-	response, err := c.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
+	response, text, err := probe.Read(c.Do(request))
 	switch {
 	case err != nil:
 		return err

@@ -3,9 +3,6 @@
 package main
 
 import (
-	"fmt"
-	"os"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -26,12 +23,7 @@ func (b *bench) processorSeconds(servers ...*distance.Server) (sum float64) {
 
 // peakMiB returns the most resident memory that a server has had.
 func (b *bench) peakMiB(server *distance.Server) float64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", server.Pid()))
+	peak, err := server.PeakMemory()
 	b.Must(err)
-
-	var kib float64
-	_, value, _ := strings.Cut(string(status), "VmHWM:")
-	_, err = fmt.Sscan(value, &kib)
-	b.Must(err)
-	return kib / 1024
+	return float64(peak) / (1 << 20)
 }

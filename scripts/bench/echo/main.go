@@ -12,7 +12,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -22,6 +22,8 @@ import (
 	"time"
 
 	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
 // sample is an answer as a node sends it.
@@ -82,10 +84,7 @@ func run(ctx context.Context, args []string) error {
 // serve writes the sample, whatever was asked for.
 func (s *sample) serve(c *echo.Context) error {
 	w := c.Response()
-	header := w.Header()
-	for name, values := range s.header {
-		header[name] = values
-	}
+	maps.Copy(w.Header(), s.header)
 	w.WriteHeader(s.status)
 	_, err := w.Write(s.body)
 	return err
@@ -98,13 +97,7 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 	}
 	// The load generator sends this, too. Without it, Go would ask for gzip.
 	request.Header.Set("Accept-Encoding", "identity")
-	answer, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-
-	body, err := io.ReadAll(answer.Body)
+	answer, body, err := probe.Read(http.DefaultClient.Do(request))
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -26,7 +26,7 @@ type checkpoints struct {
 // collect asks one node twice a second until ctx is done, however stale the node is.
 func (c *checkpoints) collect(ctx context.Context, url string) {
 	for ; ctx.Err() == nil; time.Sleep(500 * time.Millisecond) {
-		if text, err := fetch(ctx, url+wire.PathCheckpoint+"?consistency=stale"); err == nil {
+		if text, err := probe.Get(ctx, direct, url+wire.PathCheckpoint+"?consistency=stale"); err == nil {
 			c.add(string(text))
 		}
 	}
@@ -43,24 +43,6 @@ func (c *checkpoints) add(text string) {
 
 // direct is a client that uses no proxy.
 var direct = &http.Client{Transport: new(http.Transport), Timeout: 15 * time.Second}
-
-func fetch(ctx context.Context, url string) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return nil, err
-	}
-	res, err := direct.Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-
-	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
-	if err == nil && res.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", url, body)
-	}
-	return body, err
-}
 
 // inspectLog checks that every acknowledged operation can be proved, that all nodes have one root at one
 // size, and that each checkpoint of the run is a beginning of that log.
@@ -148,7 +130,7 @@ func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
 		var shown []string
 		var failed error
 		for _, n := range t.fleet.Nodes() {
-			text, err := fetch(ctx, n.URL()+wire.PathCheckpoint+"?consistency=linearizable")
+			text, err := probe.Get(ctx, direct, n.URL()+wire.PathCheckpoint+"?consistency=linearizable")
 			shown = append(shown, string(text))
 			failed = errors.Join(failed, err)
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"regexp"
@@ -15,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -70,10 +70,8 @@ func bench(n *network, passports int, round time.Duration) {
 		n.batch(n.resolver, some)
 		n.batch(n.resolver, some) // the second time, it is also kept rendered
 	}
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.resolver.running.Pid()))
-	if peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status); peak != nil {
-		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak",
-			rogue.Must(strconv.Atoi(string(peak[1])))>>10)
+	if peak, err := n.resolver.running.PeakMemory(); err == nil {
+		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak", peak>>20)
 	}
 }
 
@@ -123,17 +121,14 @@ func (n *network) fill(count int) []registry.ID {
 // timed resolves one DID, which may have a query, and returns the milliseconds.
 func (n *network) timed(at *process, did registry.ID) float64 {
 	began := time.Now()
-	res, body, err := get(at.url() + wire.PathIdentifiers + string(did))
+	_, err := probe.Body(direct.Get(at.url() + wire.PathIdentifiers + string(did)))
 	n.must(err)
-	if res.StatusCode != http.StatusOK {
-		n.must(fmt.Errorf("%s: %s", at.name, body))
-	}
 	return time.Since(began).Seconds() * 1000
 }
 
 func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 	began := time.Now()
-	_, body, err := read(direct.Post(at.url()+wire.PathResolve, wire.TypeJSON,
+	_, body, err := probe.Read(direct.Post(at.url()+wire.PathResolve, wire.TypeJSON,
 		bytes.NewReader(rogue.Must(wire.Encode(ids)))))
 	n.must(err)
 	if failed := len(ids) - bytes.Count(body, []byte(`"status":200`)); failed != 0 {

@@ -3,8 +3,6 @@ package countries
 import (
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -52,16 +50,10 @@ func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 
 // processorTime returns what all servers have used since they started.
 func (n *network) processorTime() (sum time.Duration) {
-	const tick = 10 * time.Millisecond // USER_HZ
 	for _, p := range n.processes {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.running.Pid()))
+		used, err := p.running.CPUTime()
 		n.must(err)
-		afterName := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		for _, field := range afterName[11:13] { // utime and stime
-			ticks, err := strconv.Atoi(field)
-			n.must(err)
-			sum += time.Duration(ticks) * tick
-		}
+		sum += used
 	}
 	return sum
 }

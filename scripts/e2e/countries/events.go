@@ -6,13 +6,13 @@ import (
 	"io/fs"
 	"maps"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -158,10 +158,7 @@ func (a *attack) checkEvidence() {
 // answers waits for the status 200.
 func (n *network) answers(url string) {
 	n.until(url, func() error {
-		res, body, err := get(url)
-		if err == nil && res.StatusCode != http.StatusOK {
-			return errors.New(string(body))
-		}
+		_, err := probe.Body(direct.Get(url))
 		return err
 	})
 }

@@ -3,9 +3,8 @@ package countries
 import (
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -76,15 +75,8 @@ func (a *attack) bundleRequests(c *country) (sum int) {
 		_, metrics, err := get(node.url() + wire.PathMetrics)
 		a.must(err)
 
-		for line := range strings.Lines(string(metrics)) {
-			series, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-			isBundle := strings.Contains(series, wire.PathRecords) && strings.Contains(series, wire.SuffixBundle)
-			if strings.HasPrefix(series, "dcann_http_requests_total") && isBundle {
-				count, err := strconv.ParseFloat(value, 64)
-				a.must(err)
-				sum += int(count)
-			}
-		}
+		count, _ := probe.Metric(metrics, "dcann_http_requests_total", wire.PathRecords, wire.SuffixBundle)
+		sum += int(count)
 	}
 	return sum
 }

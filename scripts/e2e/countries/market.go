@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -218,7 +219,7 @@ func fetchFile(ctx context.Context, access *company.Access) (string, error) {
 	if err == nil && res.StatusCode != http.StatusOK {
 		return "", gates.Refusal(res)
 	}
-	_, body, err := read(res, err)
+	_, body, err := probe.Read(res, err)
 	if _, reasoned := errors.AsType[*grant.Error](err); err != nil && !reasoned {
 		err = grant.Errorf(gates.Unreachable, "%v", err)
 	}

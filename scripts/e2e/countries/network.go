@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -270,16 +270,7 @@ var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{M
 var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}
 
 // get returns an answer with its body.
-func get(url string) (*http.Response, []byte, error) { return read(direct.Get(url)) }
-
-func read(res *http.Response, err error) (*http.Response, []byte, error) {
-	if err != nil {
-		return nil, nil, err
-	}
-	defer res.Body.Close()
-	body, err := io.ReadAll(res.Body)
-	return res, body, err
-}
+func get(url string) (*http.Response, []byte, error) { return probe.Read(direct.Get(url)) }
 
 // shows waits until each resolver's answer for a record has all of these texts.
 func (n *network) shows(id registry.ID, texts ...string) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -109,7 +110,7 @@ func (r *run) signIn() error {
 
 	query := url.Values{"client_id": {"app"}, "redirect_uri": {callbackURL}, "response_type": {"code"},
 		"scope": {"openid purchases"}, "state": {"1"}, "nonce": {"2"}}
-	page, err := bodyOf(browser.Get(connectorURL + "/authorize?" + query.Encode()))
+	page, err := probe.Body(browser.Get(connectorURL + "/authorize?" + query.Encode()))
 	if err != nil {
 		return err
 	}
@@ -140,7 +141,7 @@ func locationOf(res *http.Response, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	page, err := bodyOf(res, nil)
+	page, err := probe.Body(res, nil)
 	if location := res.Header.Get("Location"); location != "" {
 		return location, nil
 	}
@@ -159,7 +160,7 @@ func (r *run) readReceipt(customer registry.ID) error {
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(r.readFile("connector/app.secret")))
 
-	text, err := bodyOf(r.Site("shop").Client.Do(request))
+	text, err := probe.Body(r.Site("shop").Client.Do(request))
 	if err == nil && string(text) != receipt {
 		return fmt.Errorf("the file has %q: expected %q", text, receipt)
 	}

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -73,7 +74,7 @@ func (s *Server) Batch(ids []registry.ID) (failures []error) {
 	w.Must(err)
 	patient := *s.Site.Client
 	patient.Timeout = wire.BodyTimeout
-	body, err := bodyOf(patient.Post(s.URL+wire.PathResolve, wire.TypeJSON, bytes.NewReader(request)))
+	body, err := probe.Body(patient.Post(s.URL+wire.PathResolve, wire.TypeJSON, bytes.NewReader(request)))
 	w.Must(err)
 
 	lines := bytes.Split(bytes.TrimSpace(body), []byte("\n"))

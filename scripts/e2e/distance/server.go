@@ -4,15 +4,13 @@ package distance
 
 import (
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -50,20 +48,7 @@ func (s *Site) Run(format string, args ...any) string {
 }
 
 // Get asks from the site, and returns the body of an answer with the status 200.
-func (s *Site) Get(url string) ([]byte, error) { return bodyOf(s.Client.Get(url)) }
-
-func bodyOf(res *http.Response, err error) ([]byte, error) {
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-
-	body, err := io.ReadAll(res.Body)
-	if err == nil && res.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s: %s: %.600s", res.Request.URL.Path, res.Status, body)
-	}
-	return body, err
-}
+func (s *Site) Get(url string) ([]byte, error) { return probe.Body(s.Client.Get(url)) }
 
 // A Server is a process at a site.
 type Server struct {
@@ -141,24 +126,14 @@ func (s *Server) kill() {
 // Pid returns the ID of the server's process.
 func (s *Server) Pid() int { return s.process.Pid() }
 
-// metric returns the sum of all samples whose lines have all of these texts, and whether there is one.
-func (s *Server) metric(texts ...string) (sum float64, found bool) {
+// PeakMemory returns the most resident memory that the process has had, in bytes.
+func (s *Server) PeakMemory() (int64, error) { return s.process.PeakMemory() }
+
+// metric applies probe.Metric to the server's metrics.
+func (s *Server) metric(prefix string, texts ...string) (sum float64, found bool) {
 	page, err := s.Site.Get(s.URL + wire.PathMetrics)
 	s.Site.world.Must(err)
-
-	for line := range strings.Lines(string(page)) {
-		lacks := func(text string) bool { return !strings.Contains(line, text) }
-		if strings.HasPrefix(line, "#") || slices.ContainsFunc(texts, lacks) {
-			continue
-		}
-
-		words := strings.Fields(line)
-		value, err := strconv.ParseFloat(words[len(words)-1], 64)
-		s.Site.world.Must(err)
-		sum += value
-		found = true
-	}
-	return sum, found
+	return probe.Metric(page, prefix, texts...)
 }
 
 // lastLines returns the end of the server's log. In CI, the file is gone with the machine.

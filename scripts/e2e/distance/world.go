@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -174,13 +175,8 @@ func (w *World) Sleep(d time.Duration) {
 
 // Await repeats try until it succeeds. Everything here takes round trips, so faster polling would only cost processor time.
 func (w *World) Await(what string, try func() error) {
-	const pause = 100 * time.Millisecond
-	end := time.Now().Add(3 * time.Minute)
-	for err := try(); err != nil; err = try() {
-		if time.Now().After(end) {
-			w.Must(fmt.Errorf("wait for %s: %w", what, err))
-		}
-		w.Sleep(pause)
+	if err := retry.Run(w.ctx, retry.Policy{For: 3 * time.Minute, First: 100 * time.Millisecond}, try); err != nil {
+		w.Must(fmt.Errorf("wait for %s: %w", what, err))
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
 // plan is what the process of the hostile clients reads from its standard input. The process goes on until
@@ -108,7 +109,7 @@ func (a *attackers) stop() (done deeds, err error) {
 
 // forgery returns an operation with one wrong character in its signature.
 func forgery() ([]byte, error) {
-	op, err := passport()
+	op, err := chaosload.NewCreate(fleet.Country)
 	if err != nil {
 		return nil, err
 	}

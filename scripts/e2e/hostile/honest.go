@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -11,11 +10,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
 // How often the honest client reads at every node, how often it writes at one node in turn, and how often it
@@ -102,7 +100,7 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 			}
 		case at := <-write.C:
 			all.Go(func() {
-				op, err := passport()
+				op, err := chaosload.NewCreate(fleet.Country)
 				if err == nil {
 					_, err = h.clients[i%len(h.clients)].Submit(ctx, op.Bytes())
 				}
@@ -128,15 +126,4 @@ func percentile(times []time.Duration) time.Duration {
 	}
 	slices.Sort(times)
 	return times[len(times)*99/100]
-}
-
-func passport() (*registry.Operation, error) {
-	key := testkit.Key()
-	op, err := registry.Content{Act: registry.Create, Country: fleet.Country, Iat: time.Now().Unix(), Record: &registry.Record{
-		Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil),
-	}}.Sign(key)
-	if err != nil {
-		return nil, fmt.Errorf("sign a passport: %w", err)
-	}
-	return op, nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -52,9 +51,9 @@ type hostile struct {
 	tally *tally
 }
 
-// dial connects to an address of the node. window is how many bytes the client's system accepts while the
+// send connects to an address of the node, and writes text. window is how many bytes the client's system accepts while the
 // client does not read; 0: the usual.
-func (h *hostile) dial(ctx context.Context, address string, window int) (net.Conn, error) {
+func (h *hostile) send(ctx context.Context, address string, window int, text string) (net.Conn, error) {
 	d := net.Dialer{Timeout: 10 * time.Second, LocalAddr: &net.TCPAddr{IP: h.from}}
 	if window > 0 {
 		d.Control = func(_, _ string, c syscall.RawConn) error {
@@ -74,6 +73,10 @@ func (h *hostile) dial(ctx context.Context, address string, window int) (net.Con
 	h.tally.open.Add(1)
 	c := &counted{Conn: conn, of: h.tally}
 	context.AfterFunc(ctx, func() { c.Close() })
+
+	if _, err := io.WriteString(c, text); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
 	return c, nil
 }
 
@@ -85,14 +88,12 @@ func head(path, contentType string, length int) string {
 // node hangs up. If every is 0, it only waits.
 func drip(begin string, every time.Duration) func(context.Context, *hostile) error {
 	return func(ctx context.Context, h *hostile) error {
-		conn, err := h.dial(ctx, h.node.HTTP, 0)
+		conn, err := h.send(ctx, h.node.HTTP, 0, begin)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
-		if _, err := io.WriteString(conn, begin); err != nil {
-			return err
-		}
+
 		return h.hold(conn, every)
 	}
 }
@@ -141,15 +142,12 @@ func resolveUnread(ctx context.Context, h *hostile) error {
 // ignore sends a request and reads one byte of the answer, which shows that the node has begun it. Then it
 // keeps the connection open for unreadFor.
 func (h *hostile) ignore(ctx context.Context, request string) error {
-	conn, err := h.dial(ctx, h.node.HTTP, 4096)
+	conn, err := h.send(ctx, h.node.HTTP, 4096, request)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 
-	if _, err := io.WriteString(conn, request); err != nil {
-		return err
-	}
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		return err
 	}
@@ -158,14 +156,12 @@ func (h *hostile) ignore(ctx context.Context, request string) error {
 }
 
 func listen(ctx context.Context, h *hostile) error {
-	conn, err := h.dial(ctx, h.node.HTTP, 0)
+	conn, err := h.send(ctx, h.node.HTTP, 0, "GET "+wire.PathEvents+" HTTP/1.1\r\nHost: x\r\n\r\n")
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	if _, err := io.WriteString(conn, "GET "+wire.PathEvents+" HTTP/1.1\r\nHost: x\r\n\r\n"); err != nil {
-		return err
-	}
+
 	_, err = io.Copy(io.Discard, conn)
 	return err
 }
@@ -173,25 +169,21 @@ func listen(ctx context.Context, h *hostile) error {
 // hangUp asks for a page of organisations and hangs up at once. No organisation matches, so the node has to
 // look at all of them.
 func hangUp(ctx context.Context, h *hostile) error {
-	conn, err := h.dial(ctx, h.node.HTTP, 0)
+	path := wire.OrganisationQuery{Role: "recipient", Limit: wire.MaxPage}.Path()
+	conn, err := h.send(ctx, h.node.HTTP, 0, "GET "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	_, err = io.WriteString(conn, "GET "+wire.OrganisationQuery{Role: "recipient", Limit: wire.MaxPage}.Path()+" HTTP/1.1\r\nHost: x\r\n\r\n")
-	return err
+	return conn.Close()
 }
 
 // forge sends an operation with a wrong signature.
 func forge(ctx context.Context, h *hostile) error {
-	conn, err := h.dial(ctx, h.node.HTTP, 0)
+	conn, err := h.send(ctx, h.node.HTTP, 0, head(wire.PathOperations, wire.TypeOperation, len(h.load.Forged))+string(h.load.Forged))
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	if _, err := io.WriteString(conn, head(wire.PathOperations, wire.TypeOperation, len(h.load.Forged))+string(h.load.Forged)); err != nil {
-		return err
-	}
 
 	res, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
@@ -205,30 +197,20 @@ func forge(ctx context.Context, h *hostile) error {
 }
 
 func noise(ctx context.Context, h *hostile) error {
-	conn, err := h.dial(ctx, h.node.HTTP, 0)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
 	b := make([]byte, 4096)
 	_, _ = rand.Read(b)
-	if _, err := io.Copy(conn, bytes.NewReader(b)); err != nil {
-		return err
-	}
-	return h.hold(conn, 0)
+	return drip(string(b), 0)(ctx, h)
 }
 
 // nodePort connects to the port for other nodes, and waits there.
 func nodePort(begin string) func(context.Context, *hostile) error {
 	return func(ctx context.Context, h *hostile) error {
-		conn, err := h.dial(ctx, h.node.Peers, 0)
+		conn, err := h.send(ctx, h.node.Peers, 0, begin)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
-		if _, err := io.WriteString(conn, begin); err != nil {
-			return err
-		}
+
 		return h.hold(conn, 0)
 	}
 }

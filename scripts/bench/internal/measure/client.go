@@ -5,16 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/retry"
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -96,32 +94,16 @@ func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte
 
 // Metric returns the value of a metric without labels.
 func (c *client) Metric(name string) (float64, error) {
-	response, err := c.http.Get(c.url + "/metrics")
-	if err != nil {
-		return 0, err
+	page, err := probe.Body(c.http.Get(c.url + "/metrics"))
+	value, found := probe.Metric(page, name+" ")
+	if err == nil && !found {
+		return 0, fmt.Errorf("this release has no metric %s", name)
 	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		return 0, err
-	}
-
-	for line := range strings.Lines(string(text)) {
-		if value, ok := strings.CutPrefix(line, name+" "); ok {
-			return strconv.ParseFloat(strings.TrimSpace(value), 64)
-		}
-	}
-	return 0, fmt.Errorf("this release has no metric %s", name)
+	return value, err
 }
 
 func (c *client) post(path, contentType string, body []byte) ([]byte, error) {
-	response, err := c.http.Post(c.url+path, contentType, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-
-	answer, err := io.ReadAll(response.Body)
+	response, answer, err := probe.Read(c.http.Post(c.url+path, contentType, bytes.NewReader(body)))
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"strings"
 	"time"
 )
 
@@ -158,19 +157,10 @@ type Usage struct {
 
 // Usage reads the files stat and io that proc(5) describes.
 func (n *Node) Usage() (u Usage, err error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Process.Pid()))
+	u.Processor, err = n.Process.CPUTime()
 	if err != nil {
 		return u, err
 	}
-	_, afterName, _ := strings.Cut(string(stat), ") ")
-	fields := strings.Fields(afterName)
-
-	const tick = 10 * time.Millisecond
-	var user, system int64
-	if _, err := fmt.Sscan(fields[11]+" "+fields[12], &user, &system); err != nil {
-		return u, err
-	}
-	u.Processor = time.Duration(user+system) * tick
 
 	counts, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", n.Process.Pid()))
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/adminrpc"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/retry"
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -94,30 +95,19 @@ func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 func (n *Node) Ready(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.URL()+wire.PathReady, nil)
-	if err != nil {
-		return false
-	}
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return false
-	}
-	_ = res.Body.Close()
-	return res.StatusCode == http.StatusOK
+	_, err := probe.Get(ctx, http.DefaultClient, n.URL()+wire.PathReady)
+	return err == nil
 }
 
 // Well waits until all nodes are healthy members and ready, and all but the replica have a vote. If ctx is
 // done first, the error says what is missing.
 func (f *Fleet) Well(ctx context.Context) error {
-	for {
-		missing := f.missing(ctx)
-		if missing == "" {
-			return nil
-		}
-		if !timeutil.Sleep(ctx, 100*time.Millisecond) {
+	return retry.Run(ctx, retry.Policy{For: retry.Forever, First: 100 * time.Millisecond}, func() error {
+		if missing := f.missing(ctx); missing != "" {
 			return fmt.Errorf("the nodes are not well: %s", missing)
 		}
-	}
+		return nil
+	})
 }
 
 func (f *Fleet) missing(ctx context.Context) string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -30,11 +31,7 @@ func builtForChaos(binary string) (bool, error) {
 	}
 	for _, s := range info.Settings {
 		if s.Key == "-tags" {
-			for tag := range strings.SplitSeq(s.Value, ",") {
-				if tag == "chaos" {
-					return true, nil
-				}
-			}
+			return slices.Contains(strings.Split(s.Value, ","), "chaos"), nil
 		}
 	}
 	return false, nil

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -84,9 +83,9 @@ func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
 	if err := n.ask(ctx, "GET", wire.PathMetrics, nil, &text); err != nil {
 		return 0, err
 	}
-	found := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindSubmatch(text)
-	if found == nil {
+	value, found := probe.Metric(text, name+" ")
+	if !found {
 		return 0, fmt.Errorf("%s has no metric %s", n.Name, name)
 	}
-	return strconv.ParseFloat(string(found[1]), 64)
+	return value, nil
 }

@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -198,7 +197,7 @@ func (n *Node) Freeze() bool {
 		return false
 	}
 	for range 100 {
-		if n.state() == 'T' {
+		if n.stopped() {
 			return true
 		}
 		time.Sleep(time.Millisecond)
@@ -218,43 +217,23 @@ func (n *Node) signal(s syscall.Signal) bool {
 	return n.process != nil
 }
 
-// state returns the kernel's letter for the state of the process, such as T for stopped. It returns 0 if
-// there is no process.
-func (n *Node) state() byte {
+// stopped reports whether there is a process, and a signal has stopped it.
+func (n *Node) stopped() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {
-		return 0
+		return false
 	}
 
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.process.Pid()))
-	if err != nil {
-		return 0
-	}
-	for i := len(text) - 3; i >= 0; i-- { // from the end, as the name in brackets may hold anything
-		if text[i] == ')' {
-			return text[i+2]
-		}
-	}
-	return 0
-}
-
-// Runs reports whether the node has a process.
-func (n *Node) Runs() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.process != nil
+	fields, _ := n.process.Stat() // none if it has just ended
+	return len(fields) > 0 && fields[0] == "T"
 }
 
 // Exits returns how the node's processes have ended by themselves, and how often.
 func (n *Node) Exits() map[string]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	exits := map[string]int{}
-	for how, times := range n.exits {
-		exits[how] = times
-	}
-	return exits
+	return maps.Clone(n.exits)
 }
 
 // Wipe kills the node and removes its data. If another fault starts the node meanwhile, it starts when the
@@ -292,17 +271,7 @@ func (n *Node) MostMemory() (int64, error) {
 		return 0, fmt.Errorf("%s does not run", n.Name)
 	}
 
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.process.Pid()))
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(text)) {
-		if rest, ok := strings.CutPrefix(line, "VmHWM:"); ok {
-			kib, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(rest), "kB")), 10, 64)
-			return kib << 10, err
-		}
-	}
-	return 0, fmt.Errorf("the kernel does not say how much memory %s takes", n.Name)
+	return n.process.PeakMemory()
 }
 
 // Dying reports whether the process is ending, and only threads are left that wait in the kernel for the

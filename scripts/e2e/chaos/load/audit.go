@@ -1,13 +1,15 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -21,30 +23,17 @@ const auditors = 16
 // acknowledged. What a node lacks is reported to Config.Violation. For history.Judge, it adds a last
 // linearizable read at each node to every subject. The error says that a node did not answer.
 func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-
-	work := make(chan *history.Subject)
-	var all sync.WaitGroup
-	for range auditors {
-		all.Go(func() {
-			for s := range work {
-				if err := l.audit(ctx, s); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-
+	all, working := errgroup.WithContext(ctx)
+	all.SetLimit(auditors)
 	for _, s := range subjects {
-		if ctx.Err() != nil {
+		if working.Err() != nil {
 			break
 		}
-		work <- s
+		all.Go(func() error { return l.audit(working, s) })
 	}
-	close(work)
-	all.Wait()
-	return context.Cause(ctx)
+
+	err := all.Wait()
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 // auditor is the client number of the last reads.

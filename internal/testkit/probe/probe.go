@@ -1,0 +1,58 @@
+// Package probe reads a server's responses and metrics, for the harnesses and benchmarks.
+package probe
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Read takes the results of a request, and returns the response with its whole body.
+func Read(res *http.Response, err error) (*http.Response, []byte, error) {
+	if err != nil {
+		return nil, nil, err
+	}
+	defer res.Body.Close()
+
+	body, err := io.ReadAll(res.Body)
+	return res, body, err
+}
+
+// Body is Read for a response that must have the status 200.
+func Body(res *http.Response, err error) ([]byte, error) {
+	res, body, err := Read(res, err)
+	if err == nil && res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s: %.600s", res.Request.URL, res.Status, body)
+	}
+	return body, err
+}
+
+// Get returns the body of a URL that must have the status 200.
+func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	return Body(c.Do(request))
+}
+
+// Metric adds up the samples on a page of metrics that begin with prefix and contain all texts. It reports whether there is one.
+func Metric(page []byte, prefix string, texts ...string) (sum float64, found bool) {
+	for line := range strings.Lines(string(page)) {
+		lacks := func(text string) bool { return !strings.Contains(line, text) }
+		if !strings.HasPrefix(line, prefix) || slices.ContainsFunc(texts, lacks) {
+			continue
+		}
+
+		words := strings.Fields(line)
+		if value, err := strconv.ParseFloat(words[len(words)-1], 64); err == nil {
+			sum += value
+			found = true
+		}
+	}
+	return sum, found
+}

@@ -1,0 +1,44 @@
+package proc
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+)
+
+// This file reads what Linux says about a running process. proc(5) describes the files.
+
+// Stat returns the fields of /proc/PID/stat that follow the name. The first is the state, such as T for stopped.
+func (p *Process) Stat() ([]string, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
+	afterName := text[bytes.LastIndexByte(text, ')')+1:] // the name may hold any character
+	return strings.Fields(string(afterName)), err
+}
+
+// CPUTime returns what the process has used since its start, in steps of 10 ms.
+func (p *Process) CPUTime() (time.Duration, error) {
+	fields, err := p.Stat()
+	if err != nil {
+		return 0, err
+	}
+
+	const tick = 10 * time.Millisecond // USER_HZ
+	var user, system int64
+	_, err = fmt.Sscan(fields[11]+" "+fields[12], &user, &system)
+	return time.Duration(user+system) * tick, err
+}
+
+// PeakMemory returns the most resident memory that the process has had, in bytes.
+func (p *Process) PeakMemory() (int64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
+	if err != nil {
+		return 0, err
+	}
+
+	var kib int64
+	_, value, _ := strings.Cut(string(status), "VmHWM:")
+	_, err = fmt.Sscan(value, &kib)
+	return kib << 10, err
+}
