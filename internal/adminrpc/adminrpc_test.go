@@ -35,7 +35,7 @@ func serve(t *testing.T, startsIn time.Duration, handler http.Handler) Client {
 		}
 		return memnet.Dial(ctx, network, address)
 	}
-	return Client{Server: "server", Address: memnet.Serve(t, handler).Listener.Addr().String(), Retry: time.Second, Timeout: time.Minute}
+	return Client{Server: "server", Address: memnet.Serve(t, handler).Listener.Addr().String(), Retry: time.Second}
 }
 
 func refusing(err error) http.Handler {
@@ -60,7 +60,7 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 		"server is unsure":      {handler: unsure, method: "POST", unknown: true},
 		"connection is lost":    {handler: hangsUp, method: "POST", unknown: true},
 		"timeout":               {handler: silent, method: "POST", unknown: true},
-		"redirect":              {handler: http.RedirectHandler("/other", http.StatusTemporaryRedirect), method: "POST", unknown: true},
+		"redirect":              {handler: http.RedirectHandler("/other", 307), method: "POST", unknown: true},
 		"page in gate's place":  {handler: page, method: "POST", gate: true, unknown: true},
 		"read loses connection": {handler: hangsUp, method: "GET", repeated: true},
 	} {
@@ -79,7 +79,8 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 					t.Errorf("the server got %d requests, and Repeated is %t: want a repetition: %t", n, Repeated(err), c.repeated)
 				}
 				if !errors.Is(err, registry.Unavailable) || (cause.Of(err) == cause.OutcomeUnknown) != c.unknown {
-					t.Errorf("got %v with the cause %q, want the kind unavailable, and outcome-unknown: %t", err, string(cause.Of(err)), c.unknown)
+					t.Errorf("got %v with the cause %q, want the kind unavailable, and outcome-unknown: %t",
+						err, string(cause.Of(err)), c.unknown)
 				}
 			})
 		})

@@ -80,7 +80,8 @@ the customer has two linked passports until then.`,
 		}
 
 		var links []attestor.Link
-		if err := o.Call(ctx, http.MethodPost, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), nil, &links); err != nil {
+		path := pathRelease + "?who=" + url.QueryEscape(program.CleanID(args[0]))
+		if err := o.Call(ctx, http.MethodPost, path, nil, &links); err != nil {
 			return err
 		}
 		return a.Show(links, func(w io.Writer) {

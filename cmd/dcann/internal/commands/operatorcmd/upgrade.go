@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -50,7 +49,7 @@ call the cluster version "level".`,
 
 		done := fmt.Sprintf("the cluster version is %d already", next)
 		if next != o.ClusterVersion {
-			if err := op.Call(ctx, http.MethodPost, wire.PathClusterVersion, []byte(strconv.FormatUint(uint64(next), 10)), nil); err != nil {
+			if err := op.Call(ctx, http.MethodPost, wire.PathClusterVersion, next, nil); err != nil {
 				return err
 			}
 			done = fmt.Sprintf("the cluster version is %d, it was %d", next, o.ClusterVersion)
