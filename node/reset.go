@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/cluster"
@@ -106,7 +107,7 @@ func moveAside(data string, names []string) (string, error) {
 		return "", err
 	}
 	for _, name := range names {
-		if err := vfsutil.Rename(filepath.Join(data, name), filepath.Join(staging, name)); err != nil {
+		if err := durable.Rename(filepath.Join(data, name), filepath.Join(staging, name)); err != nil {
 			return "", err
 		}
 	}
@@ -117,7 +118,7 @@ func moveAside(data string, names []string) (string, error) {
 	for at := time.Now().UTC(); ; at = at.Add(time.Second) { // an earlier reset may have this second's name
 		path := filepath.Join(data, at.Format(oldDataLayout))
 		if _, err := os.Lstat(path); err != nil {
-			return path, vfsutil.Rename(staging, path)
+			return path, durable.Rename(staging, path)
 		}
 	}
 }
@@ -157,7 +158,7 @@ func PurgeOldData(config Config, check func() error) (deleted []string, err erro
 
 func deleteOldData(path string) error {
 	if !strings.HasSuffix(path, deletingSuffix) {
-		if err := vfsutil.Rename(path, path+deletingSuffix); err != nil {
+		if err := durable.Rename(path, path+deletingSuffix); err != nil {
 			return err
 		}
 		path += deletingSuffix

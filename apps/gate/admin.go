@@ -120,8 +120,7 @@ func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, err
 
 // HasPlaces reports whether a gate's store has at least one place. It changes nothing.
 func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
-	err := rows.NewStore(r).View(ctx, func(t *rows.Txn) error { found = t.HasPlaces(); return nil })
-	return found, err
+	return rows.NewStore(r).HasRows(ctx, rows.PrefixPlace)
 }
 
 // Sweep does the maintenance that is due, such as purging expired files from the trash, now and at full speed. A gate does

@@ -49,15 +49,6 @@ func ReplaceOn(on vfs.FS, path string, content []byte) error {
 	return syncParent(on, path)
 }
 
-// Create writes a file that must not exist yet. The error is fs.ErrExist if it does. After another error
-// there is no file.
-func Create(path string, content []byte, mode fs.FileMode) error {
-	return durable.Create(path, content, mode)
-}
-
-// Rename durably renames a file or directory. Its content must have been synced.
-func Rename(from, to string) error { return durable.Rename(from, to) }
-
 // MakeDir durably creates dir and its missing parents.
 func MakeDir(on vfs.FS, dir string) error {
 	levels := []string{dir} // the directories whose entries must be synced, deepest first

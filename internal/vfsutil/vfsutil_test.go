@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/durable"
 )
 
 // TestPowerFailure checks that directories and files which MakeDir and ReplaceOn made survive a power
@@ -45,7 +47,7 @@ func TestDirectoriesThatCannotBeRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
-	if err := Create(filepath.Join(dir, "key"), []byte("secret"), 0o600); err != nil {
+	if err := durable.Create(filepath.Join(dir, "key"), []byte("secret"), 0o600); err != nil {
 		t.Errorf("Create in a write-only directory: got %v, want nil", err)
 	}
 }
@@ -54,10 +56,10 @@ func TestDirectoriesThatCannotBeRead(t *testing.T) {
 func TestReplace(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")
-	if err := Create(path, []byte("old"), 0o600); err != nil {
+	if err := durable.Create(path, []byte("old"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := Create(path, []byte("other"), 0o600); !errors.Is(err, fs.ErrExist) {
+	if err := durable.Create(path, []byte("other"), 0o600); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("Create over an existing file: got %v, want ErrExist", err)
 	}
 	if err := Replace(path, []byte("new"), 0o600); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/state"
@@ -70,7 +71,7 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	dir := t.TempDir()
 	names := []string{"checkpoint-key.pem", "state-copy", "state-2026-07-01.backup", "state.backup"}
 	for _, name := range names {
-		if err := vfsutil.Create(path.Join(dir, name), nil, 0o600); err != nil {
+		if err := durable.Create(path.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

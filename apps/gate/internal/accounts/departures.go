@@ -67,11 +67,7 @@ type Departures struct {
 // customers at a time. unchecked says that the passport could not be proved, and that its customer is left unchanged.
 func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
-		var page []rows.KeyValue[rows.Account]
-		err := d.Store.View(ctx, func(t *rows.Txn) error {
-			page = rows.Scan[rows.Account](t, rows.PrefixAccount, string(after), rows.PageSize)
-			return nil
-		})
+		page, err := rows.Page[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
 		if err != nil {
 			return err
 		}

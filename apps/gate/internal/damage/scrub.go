@@ -62,11 +62,7 @@ func (s *Scrub) page(ctx context.Context, after string) (string, error) {
 			from = ""
 		}
 
-		var batch []rows.KeyValue[rows.Raw]
-		err := s.Store.View(ctx, func(t *rows.Txn) error {
-			batch = rows.Scan[rows.Raw](t, prefix, from, scrubPage*s.pace.workers)
-			return nil
-		})
+		batch, err := rows.Page[rows.Raw](ctx, s.Store, prefix, from, scrubPage*s.pace.workers)
 		if err != nil {
 			return after, err
 		}

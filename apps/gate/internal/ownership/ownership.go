@@ -127,21 +127,15 @@ func (o *Claim) requireOriginal(ctx context.Context) error {
 func (o *Claim) Branch(ctx context.Context) (branch string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
-	err := o.Store.View(ctx, func(t *rows.Txn) error {
-		branch = branchOf(t, o.Guard.StoreID(), o.Guard.JournalID())
-		return nil
-	})
-	return branch, err
+	return rows.Query(ctx, o.Store, func(t *rows.Txn) string { return branchOf(t, o.Guard.StoreID(), o.Guard.JournalID()) })
 }
 
 // awaitListing keeps a gate that has just joined production from having a branch of its own for a moment.
 func (o *Claim) awaitListing(ctx context.Context) {
 	const pause = 100 * time.Millisecond
 	for range listingWait / pause {
-		var listed bool
-		err := o.Store.View(ctx, func(t *rows.Txn) error {
-			listed = rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID())
-			return nil
+		listed, err := rows.Query(ctx, o.Store, func(t *rows.Txn) bool {
+			return rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID())
 		})
 		if err != nil || listed || !timeutil.Sleep(ctx, pause) {
 			return

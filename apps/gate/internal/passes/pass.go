@@ -73,11 +73,7 @@ func Pause(ctx context.Context) error {
 func Walk(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.Raw]) error) Stage {
 	return func(ctx context.Context, after string, step StepFunc) error {
 		for {
-			var page []rows.KeyValue[rows.Raw]
-			err := s.View(ctx, func(t *rows.Txn) error {
-				page = rows.Scan[rows.Raw](t, prefix, after, rows.PageSize)
-				return nil
-			})
+			page, err := rows.Page[rows.Raw](ctx, s, prefix, after, rows.PageSize)
 			if err != nil || len(page) == 0 {
 				return err
 			}

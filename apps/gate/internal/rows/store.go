@@ -80,6 +80,20 @@ func (s Store) View(ctx context.Context, fn func(*Txn) error) error {
 	return s.Rows.View(ctx, func(r storage.Reader) error { return (&Txn{reader: r, cache: s.cache}).run(fn) })
 }
 
+// Query is View for a function that only computes a value.
+func Query[V any](ctx context.Context, s Store, fn func(*Txn) V) (result V, _ error) {
+	err := s.View(ctx, func(t *Txn) error {
+		result = fn(t)
+		return nil
+	})
+	return result, err
+}
+
+// Page is Scan in a view of its own.
+func Page[V any](ctx context.Context, s Store, prefix, after string, n int) ([]KeyValue[V], error) {
+	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, prefix, after, n) })
+}
+
 // Update runs fn in a transaction under a named lock. The name is usually a passport.
 func (s Store) Update(ctx context.Context, lock registry.ID, fn func(*Txn) error) error {
 	var t *Txn
@@ -102,12 +116,8 @@ func (s Store) Update(ctx context.Context, lock registry.ID, fn func(*Txn) error
 }
 
 // Read reads one row.
-func (s Store) Read(ctx context.Context, key string, v any) (found bool, err error) {
-	err = s.View(ctx, func(t *Txn) error {
-		found = t.Get(key, v)
-		return nil
-	})
-	return found, err
+func (s Store) Read(ctx context.Context, key string, v any) (found bool, _ error) {
+	return Query(ctx, s, func(t *Txn) bool { return t.Get(key, v) })
 }
 
 // Lock takes a further lock, until the update ends.
@@ -223,11 +233,7 @@ const PageSize = 1000
 // store.
 func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
-		var batch []KeyValue[V]
-		err := s.View(ctx, func(t *Txn) error {
-			batch = Scan[V](t, prefix, after, PageSize)
-			return nil
-		})
+		batch, err := Page[V](ctx, s, prefix, after, PageSize)
 		if err != nil {
 			return err
 		}
@@ -268,11 +274,8 @@ func EachReadable[V any](ctx context.Context, s Store, prefix string, fn func(ke
 
 // HasRows reports whether any row has the prefix.
 func (s Store) HasRows(ctx context.Context, prefix string) (found bool, _ error) {
-	err := s.View(ctx, func(t *Txn) error {
-		found = len(Scan[Raw](t, prefix, "", 1)) > 0
-		return nil
-	})
-	return found, err
+	first, err := Page[Raw](ctx, s, prefix, "", 1)
+	return len(first) > 0, err
 }
 
 // DeleteAll deletes rows in the order of keys, PageSize in each transaction.

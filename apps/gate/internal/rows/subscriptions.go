@@ -64,11 +64,7 @@ func (s Store) MarkChange(ctx context.Context, at Target) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 
-	var keys []string
-	err := s.View(ctx, func(t *Txn) error {
-		keys = t.subscribersOf(at)
-		return nil
-	})
+	keys, err := Query(ctx, s, func(t *Txn) []string { return t.subscribersOf(at) })
 	if err != nil || keys == nil {
 		return err
 	}

@@ -89,7 +89,8 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 	return s.Open(ctx, open)
 }
 
-// OpenRows opens the database of --store, or the file at path if that is empty. No message shows the URL, which may hold a password.
+// OpenRows opens the database of --store, or the file at path if that is empty. No message shows the URL, which may hold
+// a password.
 func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 	if store == "" {
 		rows, err := boltdb.Open(path)

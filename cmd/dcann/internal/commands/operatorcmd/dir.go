@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/internal/outbound"
@@ -380,7 +381,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // dir may exist if it is empty
 		return err
 	}
-	return vfsutil.Rename(tmp, dir)
+	return durable.Rename(tmp, dir)
 }
 
 // replaceFile writes a file, completely or not at all. If it replaces one, the new file gets that file's owner and group,
@@ -401,7 +402,7 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 			return fmt.Errorf("cannot give the new %s to the owner of the old one: %w: run this as that user, or as root", path, err)
 		}
 	}
-	return vfsutil.Rename(written, path)
+	return durable.Rename(written, path)
 }
 
 // keepAccess lets the readers of the file old read path. Other users get no more than mode gives them.
@@ -415,7 +416,7 @@ func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 
 // writeNew writes a new file. It refuses to replace an existing one.
 func writeNew(path string, content []byte, mode fs.FileMode) error {
-	err := vfsutil.Create(path, content, mode)
+	err := durable.Create(path, content, mode)
 	if errors.Is(err, fs.ErrExist) {
 		return program.Usagef("%s exists: choose a new file name", path)
 	}
