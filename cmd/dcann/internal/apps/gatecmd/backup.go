@@ -72,7 +72,7 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 			return err
 		}
 		o.gate = newOperator(a, running)
-		o.journal = s.Role.(*role).revocationsPath(s)
+		o.journal = roleOf(s).revocationsPath(s)
 		o.provider = providerIn(s)
 		o.output.SeriesPrefix = backups.SeriesOf("gate", o.provider)
 

@@ -36,7 +36,7 @@ upstream's failure names the request and the expected response. The exit code is
 	}
 	s := Kind.Share(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
 		"upstream-auth-file")
-	stores := &s.Role.(*role).stores
+	stores := &roleOf(s).stores
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := s.Configure(); err != nil {
 			return err

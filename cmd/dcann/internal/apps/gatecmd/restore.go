@@ -69,7 +69,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
 	}
 	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
-	o := &restoreOptions{settings: s, role: s.Role.(*role)}
+	o := &restoreOptions{settings: s, role: roleOf(s)}
 	o.PlansNamed = true
 
 	o.AddTo(c)

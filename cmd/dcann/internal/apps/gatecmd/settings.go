@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/input"
 )
@@ -22,6 +23,8 @@ type role struct {
 
 	MinFree uint64 `default:"256MiB" setting:"size" help:"reject uploads when free space under --data falls below this"`
 }
+
+func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) }
 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
