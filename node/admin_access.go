@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/vfsutil"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -39,7 +39,7 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 
 		// NoteStranger records in the call's log line that the caller is not the operator.
 		switch {
-		case api.FromPage(r), overTCP && !api.NamesLoopback(r.Host):
+		case limit.FromPage(r), overTCP && !limit.NamesLoopback(r.Host):
 			service.NoteStranger(r)
 			adminrpc.Refuse(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -228,7 +229,7 @@ func TestStartIsUnavailableIfRenewalStaysHalfDone(t *testing.T) {
 	_, c.NodeKey, _ = newTestAuthority(t).issue(c.Name)
 
 	_, err := openNode(t, c)
-	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), peer.ErrMismatch.Error()) {
-		t.Errorf("new key with the old certificate: got %v, want the kind %v and the text %q", err, registry.Unavailable, peer.ErrMismatch)
+	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), pemfile.ErrMismatch.Error()) {
+		t.Errorf("new key with the old certificate: got %v, want the kind %v and the text %q", err, registry.Unavailable, pemfile.ErrMismatch)
 	}
 }

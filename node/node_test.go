@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/registry"
@@ -308,7 +309,7 @@ func TestAddressInUse(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	c := Config{Data: t.TempDir(), HTTP: n.public.Connections().Addr().String(), Admin: AdminOff, Dev: true}
-	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, ErrAddressInUse) ||
+	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, service.ErrAddressInUse) ||
 		!strings.Contains(err.Error(), c.HTTP) {
 		t.Errorf("got %v, want an error that says which address is in use", err)
 	}

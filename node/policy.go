@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,11 +44,7 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 		return nil, err
 	}
 
-	country := c.Country
-	if country == "" {
-		country = DefaultDevCountry
-	}
-	p := registry.DefaultPolicy(country)
+	p := registry.DefaultPolicy(cmp.Or(c.Country, DefaultDevCountry))
 	p.Accreditation = []jws.Multikey{key.Public().Multikey()}
 	p.Iat = now.Unix()
 	if c.RecoveryWindow != 0 {

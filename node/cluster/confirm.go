@@ -4,13 +4,13 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/startup"
 )
 
 var errUnconfirmed = peerrpc.Unavailable("leadership was not confirmed by a majority: try again")
@@ -65,20 +65,12 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 
 // otherVoters returns all voters but this node, and how many of them are needed for a majority.
 func (r *reads) otherVoters() (others []string, needed int) {
-	self := 0 // 1 if this node is a voter
-	for _, member := range r.raft.Members().Servers {
-		if member.Suffrage != raft.Voter {
-			continue
-		}
-		if member.ID == raft.ServerID(r.cfg.Name) {
-			self = 1
-		} else {
-			others = append(others, string(member.ID))
-		}
+	voters := startup.VotersAmong(r.raft.Members())
+	needed = len(voters)/2 + 1
+	if self := slices.Index(voters, r.cfg.Name); self >= 0 {
+		return slices.Delete(voters, self, self+1), needed - 1
 	}
-
-	majority := (len(others)+self)/2 + 1
-	return others, majority - self
+	return voters, needed
 }
 
 // termQueryTimeout is how long one voter may take to answer.

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -77,16 +75,13 @@ func (c *Cluster) LostVoters() (total int, lost []string) {
 		minimum = 0
 	}
 
-	for _, member := range c.raft.Members().Servers {
-		if member.Suffrage != raft.Voter {
-			continue
-		}
-		total++
-		if lasted, err := c.others.Outage(string(member.ID)); err != nil && lasted >= minimum {
-			lost = append(lost, string(member.ID))
+	voters := startup.VotersAmong(c.raft.Members())
+	for _, name := range voters {
+		if lasted, err := c.others.Outage(name); err != nil && lasted >= minimum {
+			lost = append(lost, name)
 		}
 	}
-	return total, lost
+	return len(voters), lost
 }
 
 // Leaderless reports whether this node has known no leader for longer than an election normally takes, or since its start.

@@ -29,7 +29,7 @@ func (c Config) CheckFiles() error {
 // load reads the certificate, key and CA files, and refuses a certificate that the other nodes would refuse. The operator
 // thus gets one error with the name of the file, and not handshake failures on all other nodes.
 func (c *Config) load(now time.Time) (*identity, error) {
-	pair, err := LoadPair(c.Cert, c.Key)
+	pair, err := pemfile.LoadPair(c.Cert, c.Key)
 	if err != nil {
 		return nil, fmt.Errorf("node-%w", err) // the error begins with "cert" or "key", which completes the setting's name
 	}
@@ -120,7 +120,7 @@ func (id *identity) tlsConfig() *tls.Config {
 // loadFirstIdentity is Reload for a mesh that is not in use yet. It waits briefly for a renewal that is under way.
 func (m *Mesh) loadFirstIdentity() error {
 	load := func() error {
-		m.seen = Stamps{} // Reload returns no error for files that it has refused before
+		m.seen = pemfile.ChangeDetector{} // Reload returns no error for files that it has refused before
 		_, err := m.Reload()
 		return err
 	}

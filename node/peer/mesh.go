@@ -5,8 +5,10 @@ import (
 	"crypto/tls"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // Mesh is a node's peer port and all of its connections to other nodes. The port carries two kinds of traffic over mutual
@@ -34,9 +37,9 @@ type Mesh struct {
 	reached          atomic.Bool               // another node has connected
 	remoteDialFailed atomic.Pointer[time.Time] // when a dial to another machine last failed
 
-	reloading sync.Mutex // guards the fields up to the next empty line
-	seen      Stamps     // the certificate files as last read, whether accepted or not
-	refused   bool       // those files were refused
+	reloading sync.Mutex             // guards the fields up to the next empty line
+	seen      pemfile.ChangeDetector // the certificate files as last read, whether accepted or not
+	refused   bool                   // those files were refused
 
 	mu      sync.Mutex // guards the fields below; no I/O under it
 	closed  bool
@@ -188,10 +191,7 @@ func (m *Mesh) Close() error {
 	}
 	m.closed = true
 	close(m.done)
-	var links []*link
-	for l := range m.links {
-		links = append(links, l)
-	}
+	links := slices.Collect(maps.Keys(m.links))
 	for _, l := range m.layers {
 		l.end()
 	}

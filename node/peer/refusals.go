@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"sync"
 	"time"
@@ -47,11 +48,7 @@ func (r *refusals) allow(host string, now time.Time) (suppressed int, ok bool) {
 
 	// The host is new. If the table is full, drop the expired entries. If it is still full, do not log.
 	if len(r.hosts) >= maxRefusals {
-		for h, known := range r.hosts {
-			if now.Sub(known.logged) >= refusalEvery {
-				delete(r.hosts, h)
-			}
-		}
+		maps.DeleteFunc(r.hosts, func(_ string, known *refusal) bool { return now.Sub(known.logged) >= refusalEvery })
 		if len(r.hosts) >= maxRefusals {
 			return 0, false
 		}

@@ -32,15 +32,7 @@ func peersOf(c raft.Configuration) []peerrpc.Peer {
 
 // SoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
 func SoleVoter(c raft.Configuration, name string) bool {
-	voters := 0
-	isVoter := false
-	for _, s := range c.Servers {
-		if s.Suffrage == raft.Voter {
-			voters++
-			isVoter = isVoter || s.ID == raft.ServerID(name)
-		}
-	}
-	return isVoter && voters == 1
+	return slices.Equal(VotersAmong(c), []string{name})
 }
 
 // hasOtherVoters reports whether c has a voter other than name.
@@ -52,12 +44,7 @@ func hasOtherVoters(c raft.Configuration, name string) bool {
 
 // IsMember reports whether c has a node of this name.
 func IsMember(c raft.Configuration, name string) bool {
-	for _, s := range c.Servers {
-		if s.ID == raft.ServerID(name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
 }
 
 // VotersAmong returns the names of the voters in conf.

@@ -140,12 +140,9 @@ func (o *Others) KnownPeers() []peerrpc.Peer {
 
 // voters returns the voters of the newest configuration that this node knows, with the addresses from AddressOf.
 func (o *Others) voters() (voters []peerrpc.Peer) {
-	for _, s := range o.members().Servers {
-		if s.Suffrage != raft.Voter {
-			continue
-		}
-		if address, ok := o.AddressOf(string(s.ID)); ok {
-			voters = append(voters, peerrpc.Peer{Name: string(s.ID), Address: address})
+	for _, name := range VotersAmong(o.members()) {
+		if address, ok := o.AddressOf(name); ok {
+			voters = append(voters, peerrpc.Peer{Name: name, Address: address})
 		}
 	}
 	return voters

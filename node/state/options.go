@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -65,15 +66,9 @@ func (o Options) withDefaults() Options {
 	if o.Zone == nil {
 		o.Zone = noZone
 	}
-	if o.CacheBytes == 0 {
-		o.CacheBytes = DefaultCacheBytes
-	}
-	if o.MemTableBytes == 0 {
-		o.MemTableBytes = DefaultMemTableBytes
-	}
-	if o.OpenFiles == 0 {
-		o.OpenFiles = DefaultOpenFiles
-	}
+	o.CacheBytes = cmp.Or(o.CacheBytes, DefaultCacheBytes)
+	o.MemTableBytes = cmp.Or(o.MemTableBytes, DefaultMemTableBytes)
+	o.OpenFiles = cmp.Or(o.OpenFiles, DefaultOpenFiles)
 	if o.OnBackgroundError == nil {
 		o.OnBackgroundError = func(error) {}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -128,11 +129,7 @@ func (s *Store) awaitDeletions(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for name := range waiting {
-			if !unlisted[name] {
-				delete(waiting, name)
-			}
-		}
+		maps.DeleteFunc(waiting, func(name string, _ bool) bool { return !unlisted[name] })
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"sync/atomic"
@@ -91,12 +92,8 @@ func New(baseURL string, o Options) (*Client, error) {
 		return nil, err
 	}
 
-	if o.Timeout == 0 {
-		o.Timeout = DefaultTimeout
-	}
-	if o.UserAgent == "" {
-		o.UserAgent = "dcann"
-	}
+	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
+	o.UserAgent = cmp.Or(o.UserAgent, "dcann")
 	if o.Transport == nil {
 		o.Transport = outbound.Failover(NewTransport())
 	}

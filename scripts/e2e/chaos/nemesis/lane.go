@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
@@ -117,11 +119,7 @@ func (n *Nemesis) Run(ctx context.Context) error {
 func (n *Nemesis) Done() map[Kind]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	done := map[Kind]int{}
-	for kind, times := range n.done {
-		done[kind] = times
-	}
-	return done
+	return maps.Clone(n.done)
 }
 
 // Finish stops each kind of fault once it has struck this often. The missing kinds then have the nodes to themselves.
@@ -180,19 +178,26 @@ func (l *lane) pause(ctx context.Context, least, most int) {
 
 // leader claims the node that leads now.
 func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
+	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
+}
+
+// claim claims the node that pick chooses for the current leader. It tries again if that node has gained or lost the leadership
+// while the lane waited.
+func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
-		n, _ := l.fleet.Leader(ctx)
-		if n == nil {
+		leader, _ := l.fleet.Leader(ctx)
+		if leader == nil {
 			l.pause(ctx, 50, 50)
 			continue
 		}
+		n := pick(leader)
 		if !l.claims.one(ctx, n) {
 			return nil, errSkipped
 		}
-		if now, _ := l.fleet.Leader(ctx); now == n {
+		if now, _ := l.fleet.Leader(ctx); (now == n) == (leader == n) {
 			return n, nil
 		}
-		l.claims.free(n) // it was deposed while the lane waited
+		l.claims.free(n)
 	}
 	return nil, errSkipped
 }
@@ -208,22 +213,7 @@ func (l *lane) either(ctx context.Context) (*fleet.Node, error) {
 // follower claims a voter that does not lead.
 func (l *lane) follower(ctx context.Context) (*fleet.Node, error) {
 	pick := l.random.IntN(fleet.Voters - 1)
-	for range 10 {
-		leader, _ := l.fleet.Leader(ctx)
-		if leader == nil {
-			l.pause(ctx, 50, 50)
-			continue
-		}
-		n := l.others(leader)[pick]
-		if !l.claims.one(ctx, n) {
-			return nil, errSkipped
-		}
-		if now, _ := l.fleet.Leader(ctx); now != n {
-			return n, nil
-		}
-		l.claims.free(n)
-	}
-	return nil, errSkipped
+	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return l.others(leader)[pick] })
 }
 
 // others returns all voters except n.
@@ -240,28 +230,20 @@ const patience = time.Minute
 // recovered waits until another write is acknowledged and all of nodes are ready. If that takes longer than
 // patience, it reports a violation.
 func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) {
-	deadline := time.Now().Add(patience)
 	before := l.config.Acknowledged()
-	for ctx.Err() == nil {
-		missing := ""
-		if l.config.Acknowledged() == before {
-			missing = "no write is acknowledged"
-		}
+	missing := retry.Run(ctx, retry.Policy{For: patience, First: 20 * time.Millisecond}, func() error {
 		for _, n := range nodes {
 			if !n.Ready(ctx) {
-				missing = n.Name + " is not ready"
+				return errors.New(n.Name + " is not ready")
 			}
 		}
+		if l.config.Acknowledged() == before {
+			return errors.New("no write is acknowledged")
+		}
+		return nil
+	})
 
-		if missing == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			if ctx.Err() == nil {
-				l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after %s, %s", patience, after, missing)})
-			}
-			return
-		}
-		l.pause(ctx, 20, 20)
+	if missing != nil && ctx.Err() == nil {
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after %s, %v", patience, after, missing)})
 	}
 }

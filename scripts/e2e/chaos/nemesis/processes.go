@@ -8,26 +8,18 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-func killLeader(ctx context.Context, l *lane) error {
-	n, err := l.leader(ctx)
+func killLeader(ctx context.Context, l *lane) error { return l.kill(ctx, KillLeader, l.leader) }
+
+func killFollower(ctx context.Context, l *lane) error { return l.kill(ctx, KillFollower, l.follower) }
+
+// kill claims a node, kills it and starts it again, either at once or after the others have noticed.
+func (l *lane) kill(ctx context.Context, kind Kind, claim func(context.Context) (*fleet.Node, error)) error {
+	n, err := claim(ctx)
 	if err != nil {
 		return err
 	}
 	defer l.claims.free(n)
-	return l.kill(ctx, KillLeader, n)
-}
 
-func killFollower(ctx context.Context, l *lane) error {
-	n, err := l.follower(ctx)
-	if err != nil {
-		return err
-	}
-	defer l.claims.free(n)
-	return l.kill(ctx, KillFollower, n)
-}
-
-// kill kills a node and starts it again, either at once or after the others have noticed.
-func (l *lane) kill(ctx context.Context, kind Kind, n *fleet.Node) error {
 	l.config.Log.Info("kill", "node", n.Name)
 	if !n.Kill() {
 		return errors.Join(errSkipped, n.Start())
