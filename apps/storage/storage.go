@@ -24,6 +24,11 @@ var (
 	ErrReadOnly = errors.New("the database is read-only")
 )
 
+// NewerFormatError returns the error for a store that a newer release has written. known is this release's format.
+func NewerFormatError(found, known int) error {
+	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
+}
+
 // MaxKey is the size of the longest key, in bytes.
 const MaxKey = 2048
 

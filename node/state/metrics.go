@@ -4,31 +4,17 @@ import "github.com/cockroachdb/pebble/v2/vfs"
 
 // Metrics are statistics of the store's database, for monitoring.
 type Metrics struct {
-	DiskBytes      uint64 // all files, obsolete ones included
-	DiskAvailable  uint64 // free space on the file system; 0 if unknown
-	CacheBytes     int64
-	CacheHits      int64
-	CacheMisses    int64
-	MemTableBytes  uint64
-	CompactionDebt uint64 // estimated bytes that wait for compaction
-	Flushes        int64
-	Compactions    int64
-	ObsoleteFiles  int64 // files that wait for deletion
+	DiskBytes     uint64 // all files, obsolete ones included
+	DiskAvailable uint64 // free space on the file system; 0 if unknown
+	Flushes       int64
 }
 
 // Metrics returns the current statistics. It briefly takes a lock in Pebble.
 func (s *Store) Metrics() Metrics {
 	m := s.db.Metrics()
 	out := Metrics{
-		DiskBytes:      m.DiskSpaceUsage(),
-		CacheBytes:     m.BlockCache.Size,
-		CacheHits:      m.BlockCache.Hits,
-		CacheMisses:    m.BlockCache.Misses,
-		MemTableBytes:  m.MemTable.Size,
-		CompactionDebt: m.Compact.EstimatedDebt,
-		Flushes:        m.Flush.Count,
-		Compactions:    m.Compact.Count,
-		ObsoleteFiles:  m.Table.ObsoleteCount + m.Table.ZombieCount,
+		DiskBytes: m.DiskSpaceUsage(),
+		Flushes:   m.Flush.Count,
 	}
 	if u, err := s.usage(); err == nil {
 		out.DiskAvailable = u.AvailBytes

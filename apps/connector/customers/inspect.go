@@ -72,7 +72,7 @@ func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 	return rows.Snapshot(ctx, func(r storage.Reader) error {
 		t := &tx{r: r}
 		if t.get(keyFormat, &t.own) && t.own.Format > format {
-			return errNewerFormat(t.own.Format)
+			return storage.NewerFormatError(t.own.Format, format)
 		}
 
 		fn(t)

@@ -48,10 +48,6 @@ type formatRow struct {
 	Webhooks map[string]bool `json:"webhooks"`
 }
 
-func errNewerFormat(found int) error {
-	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
-}
-
 // webhooks returns formatRow.Webhooks.
 func (t *tx) webhooks() map[string]bool {
 	if t.own.Format == 0 {

@@ -71,7 +71,7 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 		case !found:
 			own = formatRow{Format: format, Company: o.Company}
 		case own.Format > format:
-			t.fail(errNewerFormat(own.Format))
+			t.fail(storage.NewerFormatError(own.Format, format))
 		case own.Company != o.Company:
 			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database",
 				own.Company, o.Company))

@@ -138,8 +138,7 @@ func checkFormat(tx *bolt.Tx) error {
 	}
 
 	if found > format {
-		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
-			found, format)
+		return storage.NewerFormatError(found, format)
 	}
 	if found != format || tx.Bucket(rowsBucket) == nil {
 		return errors.New("the file is not the store of a gate")

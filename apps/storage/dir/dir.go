@@ -108,8 +108,7 @@ func (s *Store) open(dir string) (err error) {
 func checkFormat(text string) error {
 	found, _ := strconv.Atoi(strings.TrimSpace(text))
 	if found > format {
-		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
-			found, format)
+		return storage.NewerFormatError(found, format)
 	}
 	if found != format {
 		return errors.New(`its file "format" was not written by a gate: name another directory`)

@@ -80,8 +80,7 @@ func prepare(s *session) error {
 		return fmt.Errorf("cannot read the table dcann_gate_format: %w", err)
 	}
 	if found > format {
-		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
-			found, format)
+		return storage.NewerFormatError(found, format)
 	}
 	return nil
 }
