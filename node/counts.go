@@ -4,49 +4,34 @@ import (
 	"context"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/node/state"
 )
 
 // countMetrics are about the registry's content. Each is absent until the node has counted: a partial count would look like
 // a loss of records.
-var countMetrics = []family{
-	metricOf("dcann_passports", "Passports by status: active, deactivated, erased, or moved to another country.",
-		prometheus.GaugeValue, emitPassports, "status"),
-	metricOf("dcann_organisations", "Organisations by status: pending, active, suspended, revoked or deactivated.",
-		prometheus.GaugeValue, emitOrganisations, "status"),
-	metricOf("dcann_applications_waiting", "Applications that wait for a decision (dcann org queue).",
-		prometheus.GaugeValue, emitApplications),
-	metricOf("dcann_application_oldest_age_seconds", "How long the oldest application has waited; 0 if none waits.",
-		prometheus.GaugeValue, emitOldestApplication),
-}
-
-func emitPassports(v scrape, emit func(float64, ...string)) {
-	for status, n := range v.counts.Passports {
-		emit(float64(n), string(status))
+func countMetrics(out metric.Scrape, counts state.Counts) {
+	for status, n := range counts.Passports {
+		out.Gauge("dcann_passports", "Passports by status: active, deactivated, erased, or moved to another country.",
+			float64(n), "status", string(status))
 	}
-}
-
-func emitOrganisations(v scrape, emit func(float64, ...string)) {
-	for status, n := range v.counts.Organisations {
-		emit(float64(n), status)
+	if counts.Organisations == nil {
+		return
 	}
-}
 
-func emitApplications(v scrape, emit func(float64, ...string)) {
-	if v.counts.Organisations != nil {
-		emit(float64(v.counts.Applications))
+	for status, n := range counts.Organisations {
+		out.Gauge("dcann_organisations", "Organisations by status: pending, active, suspended, revoked or deactivated.",
+			float64(n), "status", status)
 	}
-}
 
-func emitOldestApplication(v scrape, emit func(float64, ...string)) {
-	switch {
-	case v.counts.Applications > 0:
-		emit(max(0, time.Since(v.counts.OldestApplication.Time()).Seconds()))
-	case v.counts.Organisations != nil:
-		emit(0)
+	var waited float64
+	if counts.Applications > 0 {
+		waited = max(0, time.Since(counts.OldestApplication.Time()).Seconds())
 	}
+	out.Gauge("dcann_applications_waiting", "Applications that wait for a decision (dcann org queue).",
+		float64(counts.Applications))
+	out.Gauge("dcann_application_oldest_age_seconds", "How long the oldest application has waited; 0 if none waits.", waited)
 }
 
 const (

@@ -2,11 +2,11 @@ package node
 
 import (
 	"maps"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 )
@@ -14,15 +14,8 @@ import (
 // The state's counts become metrics, but only after the first count. Time stands still under synctest, so the age is exact.
 func TestCountMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// samples returns the value of each metric, keyed by its name and label values.
 		samples := func(counts state.Counts) map[string]float64 {
-			got := map[string]float64{}
-			for _, m := range countMetrics {
-				m.of(scrape{counts: counts}, func(value float64, labels ...string) {
-					got[strings.Join(append([]string{m.name}, labels...), " ")] = value
-				})
-			}
-			return got
+			return samplesOf(t, func(out metric.Scrape) { countMetrics(out, counts) })
 		}
 		if got := samples(state.Counts{}); len(got) > 0 {
 			t.Errorf("before anything is counted, there are samples: %v", got)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/clock"
@@ -62,6 +63,47 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 	return metrics
 }
 
+var metricDeclaration = regexp.MustCompile(`out\.(Gauge|Counter)\("(dcann_\w+)",\s+"([^"]*)"`)
+
+// declaredMetrics returns "kind: help" for each metric in this package's source. A node that is alone does not report all of them.
+func declaredMetrics(t *testing.T) map[string]string {
+	t.Helper()
+	declared := map[string]string{}
+	for _, file := range []string{"metrics.go", "counts.go", "witnesses.go"} {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range metricDeclaration.FindAllStringSubmatch(string(source), -1) {
+			declared[m[2]] = strings.ToLower(m[1]) + ": " + m[3]
+		}
+	}
+	return declared
+}
+
+// samplesOf returns the value of each gauge and counter, keyed by its name and label values.
+func samplesOf(t *testing.T, collect metric.Func) map[string]float64 {
+	t.Helper()
+	all := prometheus.NewRegistry()
+	all.MustRegister(collect)
+	families, err := all.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	samples := map[string]float64{}
+	for _, f := range families {
+		for _, m := range f.GetMetric() {
+			key := f.GetName()
+			for _, label := range m.GetLabel() {
+				key += " " + label.GetValue()
+			}
+			samples[key] = m.GetGauge().GetValue() + m.GetCounter().GetValue()
+		}
+	}
+	return samples
+}
+
 // TestMetricsTable compares the table of metrics in docs/reference/metrics.md with the code.
 func TestMetricsTable(t *testing.T) {
 	t.Parallel()
@@ -84,10 +126,7 @@ func TestMetricsTable(t *testing.T) {
 		}
 	}
 
-	kinds := map[prometheus.ValueType]string{0: "histogram", prometheus.GaugeValue: "gauge", prometheus.CounterValue: "counter"}
-	for _, m := range nodeMetrics { // a node that is alone does not report all of them
-		have[m.name] = kinds[m.kind] + ": " + m.help
-	}
+	maps.Copy(have, declaredMetrics(t))
 
 	var rows []string
 	for name, what := range have {
@@ -137,8 +176,8 @@ func TestBudgetsTable(t *testing.T) {
 		}
 	}
 
-	for _, m := range nodeMetrics { // a node that is alone does not report all of them
-		have[m.name] = true
+	for name := range declaredMetrics(t) {
+		have[name] = true
 	}
 	rows := strings.Split(table, "\n")
 	if len(rows) < 15 {
@@ -298,12 +337,8 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 // that failed.
 func TestForwardMetrics(t *testing.T) {
 	t.Parallel()
-	got := map[string]float64{}
-	for _, m := range nodeMetrics {
-		if strings.HasPrefix(m.name, "dcann_forward") {
-			m.of(scrape{Status: cluster.Status{Forwarded: 7, ForwardErrors: 2}}, func(value float64, _ ...string) { got[m.name] = value })
-		}
-	}
+	got := samplesOf(t, func(out metric.Scrape) { raftMetrics(out, cluster.Status{Forwarded: 7, ForwardErrors: 2}) })
+	maps.DeleteFunc(got, func(name string, _ float64) bool { return !strings.HasPrefix(name, "dcann_forward") })
 	want := map[string]float64{"dcann_forwards_total": 7, "dcann_forward_errors_total": 2}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -7,12 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -118,25 +117,21 @@ func silentWitnesses(cosigners map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(cosigners)), func(name string) bool { return cosigners[name] })
 }
 
-var witnessMetrics = []family{
-	gauge("dcann_witnesses", "Witnesses and auditors that are configured.",
-		func(v scrape) float64 { return float64(len(v.cosigners)) }),
-	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint.",
-		prometheus.GaugeValue,
-		func(v scrape, emit func(float64, ...string)) {
-			for name, cosigned := range v.cosigners {
-				emit(metric.OneIf(cosigned), strings.ToValidUTF8(name, "?"))
-			}
-		}, "witness"),
-	gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
-		func(v scrape) float64 { return float64(len(v.session.cluster.Objections())) }),
-	metricOf("dcann_node_resolvable", "1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses.",
-		prometheus.GaugeValue,
-		func(v scrape, emit func(float64, ...string)) {
-			if v.node.checksItself() {
-				emit(metric.OneIf(v.node.selfCheckError(v.session) == nil))
-			}
-		}),
-	counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",
-		func(v scrape) float64 { return float64(v.Unwitnessed) }),
+func (n *Node) witnessMetrics(out metric.Scrape, s *session, status cluster.Status) {
+	cosigners := n.cosigners(s.store.Log())
+	out.Gauge("dcann_witnesses", "Witnesses and auditors that are configured.", float64(len(cosigners)))
+	for name, cosigned := range cosigners {
+		out.Gauge("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint.",
+			metric.OneIf(cosigned), "witness", strings.ToValidUTF8(name, "?"))
+	}
+
+	out.Gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
+		float64(len(s.cluster.Objections())))
+	out.Counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",
+		status.Unwitnessed)
+	if n.checksItself() {
+		out.Gauge("dcann_node_resolvable",
+			"1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses.",
+			metric.OneIf(n.selfCheckError(s) == nil))
+	}
 }

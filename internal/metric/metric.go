@@ -29,6 +29,11 @@ func (s Scrape) Counter(name, help string, value uint64, labels ...string) {
 	s.to <- prometheus.MustNewConstMetric(describe(name, help, labels), prometheus.CounterValue, float64(value))
 }
 
+// Histogram adds a histogram. buckets has the number of observations up to each bound.
+func (s Scrape) Histogram(name, help string, count uint64, sum float64, buckets map[float64]uint64) {
+	s.to <- prometheus.MustNewConstHistogram(describe(name, help, nil), count, sum, buckets)
+}
+
 func describe(name, help string, pairs []string) *prometheus.Desc {
 	labels := prometheus.Labels{}
 	for pair := range slices.Chunk(pairs, 2) {
