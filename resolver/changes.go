@@ -45,23 +45,27 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 		state := w.state.Load()
 		mark := after.marks[country]
 		end := state.mark()
+		room := int64(wire.MaxChanged - len(changes.Changed))
 
+		var keys []follow.ShortKey
 		switch w.placeOf(mark, state) {
 		case notYetKnown:
 			continue
 		case lostTrack:
 			changes.Recheck = append(changes.Recheck, country)
+			keys = state.newestChanges(mark.Size, room)
 			mark = end
 		case inTable:
-			mark.Size = min(end.Size, mark.Size+int64(wire.MaxChanged-len(changes.Changed)))
-			keys, kept := state.table.Changed(after.marks[country].Size, mark.Size)
+			var kept bool
+			mark.Size = min(end.Size, mark.Size+room)
+			keys, kept = state.table.Changed(after.marks[country].Size, mark.Size)
 			if !kept { // the table has just dropped them, so the next call finds lostTrack
 				changes.More = true
 				continue
 			}
-			for _, key := range keys {
-				changes.Changed = append(changes.Changed, tokenOf(country, key))
-			}
+		}
+		for _, key := range keys {
+			changes.Changed = append(changes.Changed, tokenOf(country, key))
 		}
 
 		if mark.Size == end.Size {
@@ -85,6 +89,18 @@ func (f *followed) mark() logMark {
 		return logMark{}
 	}
 	return logMark{identityOf(f.proof.Origin, f.reg), f.proof.Size, f.proof.AsOf.Millis()}
+}
+
+// newestChanges returns the subjects of at most limit leaves after a size, as far as the table has them. A recheck takes long, and
+// these let the caller begin with the results that have really changed.
+func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
+	from := max(after, f.proof.Size-limit, f.table.Facts().From)
+	if after == 0 || from >= f.proof.Size {
+		return nil
+	}
+
+	keys, _ := f.table.Changed(from, f.proof.Size)
+	return keys
 }
 
 // place says what a follower knows of the leaves after a caller's mark.

@@ -84,6 +84,21 @@ func TestChangesAfterRestartComeInPagesWithoutRecheck(t *testing.T) {
 	})
 }
 
+// Otherwise a key that is removed in the same moment would wait until the caller has rechecked all its results.
+func TestRecheckStillNamesKnownChanges(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		_, cursor := d.changes(Cursor{})
+		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}
+		d.Update()
+		d.Follow(registry.ZoneVersion{Root: first, Targets: first})
+		d.publish()
+
+		if got, _ := d.changes(cursor); len(got.Recheck) != 1 || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
+			d.Errorf("got %+v, want a recheck, and the token of Alice", got)
+		}
+	})
+}
+
 func TestLaggingResolverWaitsForCursor(t *testing.T) {
 	for name, change := range map[string]func(*distant){
 		"an update": func(d *distant) { d.Update() },
