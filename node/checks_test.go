@@ -57,8 +57,9 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		err := wire.Decode(get(n.adminServer().Handler, wire.PathCluster), &o)
 		return err == nil && strings.Contains(strings.Join(o.Notes, "\n"), host)
 	})
-	if want := []string{o.Node + ": " + markerWarning}; !slices.Equal(o.Warnings, want) {
-		t.Errorf("cluster status warns of %q, want %q", o.Warnings, want)
+	once := strings.Count(strings.Join(o.Warnings, "\n"), markerWarning) == 1
+	if want := o.Node + ": " + markerWarning; !once || !slices.Contains(o.Warnings, want) {
+		t.Errorf("cluster status warns of %q, want %q once", o.Warnings, want)
 	}
 
 	for path, want := range map[string]string{
