@@ -67,14 +67,8 @@ func run(ctx context.Context, args []string) error {
 	}
 	server := &http.Server{Handler: e, ReadHeaderTimeout: 5 * time.Second}
 	fmt.Println("http://" + listener.Addr().String())
-	done := make(chan error, 1)
-	go func() { done <- server.Serve(listener) }()
-
-	select {
-	case <-ctx.Done():
-		err = server.Close()
-	case err = <-done:
-	}
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	err = server.Serve(listener)
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -105,12 +99,8 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 		return nil, fmt.Errorf("the node answered %d, expected 200: %.300s", answer.StatusCode, body)
 	}
 
-	header := http.Header{}
-	for name, values := range answer.Header {
-		if !slices.Contains(hop, name) {
-			header[name] = values
-		}
-	}
+	header := answer.Header
+	maps.DeleteFunc(header, func(name string, _ []string) bool { return slices.Contains(hop, name) })
 	if len(answer.TransferEncoding) == 0 {
 		header["Content-Length"] = []string{fmt.Sprint(len(body))}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/registry/client"
@@ -126,7 +127,7 @@ func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history
 
 // oneCheckpoint waits until all nodes show the same checkpoint.
 func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
-	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+	return retry.Do(ctx, retry.Policy{For: endPatience, First: 100 * time.Millisecond}, func() (proof.Checkpoint, error) {
 		var shown []string
 		var failed error
 		for _, n := range t.fleet.Nodes() {
@@ -139,8 +140,6 @@ func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
 		if len(shown) == 1 && failed == nil {
 			return proof.ParseCheckpoint(shown[0])
 		}
-		if ctx.Err() != nil || time.Since(began) > endPatience {
-			return proof.Checkpoint{}, errors.Join(fmt.Errorf("the nodes show the checkpoints %q", shown), failed)
-		}
-	}
+		return proof.Checkpoint{}, errors.Join(fmt.Errorf("the nodes show the checkpoints %q", shown), failed)
+	})
 }

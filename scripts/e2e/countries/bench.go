@@ -91,10 +91,10 @@ const singles = 300
 // fill makes passports; number i is in country i mod 10. The strands of the first batch are accepted.
 func (n *network) fill(count int) []registry.ID {
 	ids := make([]registry.ID, count)
-	n.atOnce(10, func(k int) {
+	n.Parallel(10, func(k int) {
 		c := n.countries[k]
 		var first []*person
-		n.must(c.client.SubmitBatch(n.ctx, func(yield func([]byte) bool) {
+		n.Must(c.client.SubmitBatch(n.Ctx, func(yield func([]byte) bool) {
 			for i := k; i < count; i += 10 {
 				p := newPerson(c, c.vault)
 				ids[i] = p.id
@@ -108,11 +108,11 @@ func (n *network) fill(count int) []registry.ID {
 		}, func(wire.BatchLine) error { return nil })) // a refusal shows when it is resolved
 
 		for some := range slices.Chunk(first, 16) {
-			n.atOnce(len(some), func(i int) { n.accept(some[i], c) })
+			n.Parallel(len(some), func(i int) { n.accept(some[i], c) })
 		}
 
-		_, err := c.client.SubjectBundle(n.ctx, merkle.Key{}, true)
-		n.must(err)
+		_, err := c.client.SubjectBundle(n.Ctx, merkle.Key{}, true)
+		n.Must(err)
 		n.shows(c.vault.id, c.vault.url)
 	})
 	return ids
@@ -122,7 +122,7 @@ func (n *network) fill(count int) []registry.ID {
 func (n *network) timed(at *process, did registry.ID) float64 {
 	began := time.Now()
 	_, err := probe.Body(direct.Get(at.url() + wire.PathIdentifiers + string(did)))
-	n.must(err)
+	n.Must(err)
 	return time.Since(began).Seconds() * 1000
 }
 
@@ -130,9 +130,9 @@ func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 	began := time.Now()
 	_, body, err := probe.Read(direct.Post(at.url()+wire.PathResolve, wire.TypeJSON,
 		bytes.NewReader(rogue.Must(wire.Encode(ids)))))
-	n.must(err)
+	n.Must(err)
 	if failed := len(ids) - bytes.Count(body, []byte(`"status":200`)); failed != 0 {
-		n.must(fmt.Errorf("%s has failed on %d of the %d identifiers of a batch; the first: %.400s", n.binary, failed, len(ids),
+		n.Must(fmt.Errorf("%s has failed on %d of the %d identifiers of a batch; the first: %.400s", n.binary, failed, len(ids),
 			body[max(0, bytes.Index(body, []byte(`"problem"`))):]))
 	}
 	return time.Since(began).Round(time.Millisecond)
@@ -141,15 +141,15 @@ func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 // rate returns resolves a second. It uses wrk, which leaves most of the processors to the server.
 func (n *network) rate(at *process, ids []registry.ID, d time.Duration) float64 {
 	list := rogue.Must(wire.Encode(ids))
-	n.must(os.WriteFile(n.path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0
+	n.Must(os.WriteFile(n.Path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0
 function init() for k, id in ipairs(all) do all[k] = wrk.format("GET", %q .. id) end end
 function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], wire.PathIdentifiers), 0o600))
-	out, err := proc.Check(n.ctx, exec.Command("wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
-		n.path("wrk.lua"), at.url()))
+	out, err := proc.Check(n.Ctx, exec.Command("wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
+		n.Path("wrk.lua"), at.url()))
 	found := regexp.MustCompile(`Requests/sec:\s*([0-9.]+)`).FindStringSubmatch(out)
-	n.must(err)
+	n.Must(err)
 	if found == nil || strings.Contains(out, "Non-2xx") {
-		n.must(fmt.Errorf("wrk: %s", out))
+		n.Must(fmt.Errorf("wrk: %s", out))
 	}
 	return rogue.Must(strconv.ParseFloat(found[1], 64))
 }
@@ -159,12 +159,12 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	c.nodes[0].running.Signal(signal)
-	ctx, end := context.WithCancel(n.ctx)
+	ctx, end := context.WithCancel(n.Ctx)
 	defer end()
-	n.work.Go(func() {
+	n.Work.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 			nobody := registry.NewID(c.code, registry.OpIDOf(sha256.Sum256([]byte(time.Now().String()))))
-			n.work.Go(func() { _, _, _ = get(n.resolver.url() + wire.RecordPath(nobody)) })
+			n.Work.Go(func() { _, _, _ = get(n.resolver.url() + wire.RecordPath(nobody)) })
 		}
 	})
 

@@ -53,7 +53,7 @@ func (a *attack) count(what string) {
 
 // refusal counts a refusal. One without an excuse fails the run at its end, so that the run shows how many there are.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
-	a.must(nil) // the end of a failed run refuses everything
+	a.Must(nil) // the end of a failed run refuses everything
 	if excused {
 		a.count("excused: " + what)
 		return
@@ -93,7 +93,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		parts = append(parts, func() { a.watch(a.resolver, p) }, func() { a.watch(a.follower, p) })
 	}
 	a.all(append(parts, func() { a.serve(customers) })...)
-	n.atOnce(population, func(i int) {
+	n.Parallel(population, func(i int) {
 		p := a.people[i]
 		n.checkOneHome(p)
 		n.shows(p.id, p.endpoint(), string(p.signed[len(p.signed)-1].Name), fmt.Sprintf(`"origin":"%s.example/`, p.home.code))
@@ -103,7 +103,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 	a.report()
 }
 
-func (n *network) all(parts ...func()) { n.atOnce(len(parts), func(i int) { parts[i]() }) }
+func (n *network) all(parts ...func()) { n.Parallel(len(parts), func(i int) { parts[i]() }) }
 
 // found starts all registries, their cosigners and the resolvers.
 func (a *attack) found() {
@@ -118,14 +118,14 @@ func (a *attack) found() {
 	limits := "--node-timeout 3s --deadline 20s --refresh " + refresh.String() // a slow machine is no outage
 	a.follower = a.addResolver("follower", limits+" --follow xa,xb,xc,xd")
 	a.begin(func(c *country) string { return flags[c] }, "--need-witnesses 2 --need-auditors 1 --auditor "+auditor, limits)
-	a.must(os.WriteFile(a.path("liar.txt"), []byte(a.dcann("zone trust %s"+follow, a.liar.of.code)), 0o600))
+	a.Must(os.WriteFile(a.Path("liar.txt"), []byte(a.dcann("zone trust %s"+follow, a.liar.of.code)), 0o600))
 }
 
 // newResident makes a passport, and returns when the resolver has proved it with its endpoint.
 func (a *attack) newResident(home, provider *country) *person {
 	p := newPerson(home, provider.vault)
-	_, err := p.home.client.Submit(a.ctx, p.signed[0].Bytes())
-	a.must(err)
+	_, err := p.home.client.Submit(a.Ctx, p.signed[0].Bytes())
+	a.Must(err)
 	a.accept(p, provider)
 	a.shows(p.id, p.endpoint())
 	return p
@@ -133,7 +133,7 @@ func (a *attack) newResident(home, provider *country) *person {
 
 func (a *attack) settle() {
 	a.people = make([]*person, population)
-	a.atOnce(population, func(i int) { a.people[i] = a.newResident(a.countries[i%3], a.countries[i/3%3]) })
+	a.Parallel(population, func(i int) { a.people[i] = a.newResident(a.countries[i%3], a.countries[i/3%3]) })
 }
 
 func (a *attack) report() {
@@ -141,13 +141,13 @@ func (a *attack) report() {
 		fmt.Printf("%8d  %s\n", a.counts[what], what)
 	}
 	if a.unexcused > 0 {
-		a.must(fmt.Errorf("%d refusals have no excuse", a.unexcused))
+		a.Must(fmt.Errorf("%d refusals have no excuse", a.unexcused))
 	}
 	required := []string{"moves", "resolver: stale answers, all marked", "follower: stale answers, all marked", "reads",
 		"reads refused after their revocation"}
 	for _, what := range required {
 		if a.counts[what] == 0 {
-			a.must(fmt.Errorf("the run has shown too little: no %s", what))
+			a.Must(fmt.Errorf("the run has shown too little: no %s", what))
 		}
 	}
 	fmt.Println("no wrong answer, no stale one without its mark, every lie refused, every fork proved, " +
@@ -157,7 +157,7 @@ func (a *attack) report() {
 // live changes a passport every few seconds. One that moves does so about three times in the run.
 func (a *attack) live(p *person, moves bool) {
 	pause := max(8*time.Second, a.length/400) // within the quota
-	for moved := 0; !a.over.Load(); a.sleep(rand.N(pause)) {
+	for moved := 0; !a.over.Load(); a.Sleep(rand.N(pause)) {
 		if moves && moved < registry.MaxMoves && rand.N(a.length) < 3*pause/2 {
 			a.relocate(p, a.countries[(slices.Index(a.countries, p.home)+1+rand.IntN(2))%3])
 			moved++
@@ -193,8 +193,8 @@ func (a *attack) relocate(p *person, to *country) {
 // newTraveller makes a passport with a history of more than a MiB, which arrives in several pages.
 func (a *attack) newTraveller() *person {
 	p := newPerson(a.countries[0], a.countries[0].vault)
-	_, err := p.home.client.Submit(a.ctx, p.signed[0].Bytes())
-	a.must(err)
+	_, err := p.home.client.Submit(a.Ctx, p.signed[0].Bytes())
+	a.Must(err)
 	for r := p.signed[0].Record; len(r.Strands) < registry.MaxStrands; {
 		r.Strands = append(r.Strands, registry.DigestOf([32]byte{byte(len(r.Strands))}))
 	}
@@ -206,7 +206,7 @@ func (a *attack) newTraveller() *person {
 
 func (a *attack) travel(p *person) {
 	for i := range registry.MaxMoves {
-		a.sleep(a.length / (2 * registry.MaxMoves))
+		a.Sleep(a.length / (2 * registry.MaxMoves))
 		a.relocate(p, a.countries[(i+1)%3])
 		a.count("moves of a long history")
 	}
@@ -218,7 +218,7 @@ func (a *attack) watch(resolver *process, p *person) {
 	follows := resolver == a.follower
 
 	var last, whole answer // the last one, and the last with the strand's endpoint
-	for ; !a.over.Load(); a.sleep(rand.N(400 * time.Millisecond)) {
+	for ; !a.over.Load(); a.Sleep(rand.N(400 * time.Millisecond)) {
 		got := answer{asked: time.Now()}
 		res, body, err := get(resolver.url() + wire.RecordPath(p.id))
 		is := situation{a.excuses.all(), p.history(), got.asked}
@@ -234,14 +234,14 @@ func (a *attack) watch(resolver *process, p *person) {
 			continue
 		}
 
-		a.must(wire.Decode(body, &got.record))
+		a.Must(wire.Decode(body, &got.record))
 		got.stale = res.Header.Get(wire.HeaderStale) == "true"
 		a.mu.Lock()
 		cutOff := a.cutOff[got.country()]
 		a.mu.Unlock()
 		err = errors.Join(got.judge(is.history, p.endpoint(), last.record.Seq, cutOff), is.judgeCountry(got.country()))
 		if err != nil {
-			a.must(fmt.Errorf("WRONG ANSWER of the %s at %s: %w: %s", resolver.name, got.asked.Format(time.TimeOnly), err, body))
+			a.Must(fmt.Errorf("WRONG ANSWER of the %s at %s: %w: %s", resolver.name, got.asked.Format(time.TimeOnly), err, body))
 		}
 		a.count(who + map[bool]string{false: "fresh answers", true: "stale answers, all marked"}[got.stale])
 

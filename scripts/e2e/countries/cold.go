@@ -30,7 +30,7 @@ func (n *network) unverifiedBatches(ids []registry.ID) float64 {
 	}
 
 	began := time.Now()
-	n.atOnce(len(n.countries), func(i int) {
+	n.Parallel(len(n.countries), func(i int) {
 		c := n.countries[i]
 		n.batch(c.nodes[0], byCountry[c.code])
 	})
@@ -41,7 +41,7 @@ func (n *network) unverifiedBatches(ids []registry.ID) float64 {
 // answer has ended, and the processor time of all servers, in seconds.
 func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 	n.resolver.kill()
-	n.must(os.RemoveAll(n.path("resolver")))
+	n.Must(os.RemoveAll(n.Path("resolver")))
 	n.start(n.resolver)
 	n.shows(n.countries[0].vault.id, n.countries[0].vault.url)
 	before := n.processorTime()
@@ -52,7 +52,7 @@ func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 func (n *network) processorTime() (sum time.Duration) {
 	for _, p := range n.processes {
 		used, err := p.running.CPUTime()
-		n.must(err)
+		n.Must(err)
 		sum += used
 	}
 	return sum

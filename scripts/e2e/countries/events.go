@@ -28,7 +28,7 @@ func (a *attack) events(dice *rand.Rand) {
 	all := map[string]func(){
 		"a node is killed":               func() { a.killed(4*time.Second, nil, some(3).nodes[dice.IntN(3)]) },
 		"a country is killed":            func() { c := some(3); a.killed(8*time.Second, c, c.nodes...) },
-		"the resolver is killed":         func() { a.restartResolvers(func() { a.sleep(time.Second) }) },
+		"the resolver is killed":         func() { a.restartResolvers(func() { a.Sleep(time.Second) }) },
 		"a cosigner is killed":           func() { a.killed(3*time.Second, nil, a.cosigners[dice.IntN(4)]) },
 		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes, c.nodes[dice.IntN(3)]) },
 		// not the liar, which is no node
@@ -54,7 +54,7 @@ func (a *attack) events(dice *rand.Rand) {
 			fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), name)
 			all[name]()
 			a.count("events: " + name)
-			a.atOnce(3, func(i int) { a.recovers(a.countries[i]) })
+			a.Parallel(3, func(i int) { a.recovers(a.countries[i]) })
 		}
 		delete(all, leaves)
 	}
@@ -63,7 +63,7 @@ func (a *attack) events(dice *rand.Rand) {
 // recovers waits until a country publishes, and the resolver proves its answers.
 func (a *attack) recovers(c *country) {
 	a.until("a checkpoint of "+string(c.code), func() error {
-		_, err := c.client.SubjectBundle(a.ctx, merkle.Key{}, true)
+		_, err := c.client.SubjectBundle(a.Ctx, merkle.Key{}, true)
 		return err
 	})
 	a.shows(c.vault.id, c.vault.url)
@@ -76,7 +76,7 @@ func (a *attack) lasts(d time.Duration, c *country) {
 		set(time.Now())
 		defer set(time.Time{})
 	}
-	a.sleep(d)
+	a.Sleep(d)
 }
 
 func (a *attack) killed(d time.Duration, whole *country, victims ...*process) {
@@ -94,7 +94,7 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 		for _, one := range victims {
 			for _, other := range others {
 				if other != one {
-					a.must(errors.Join(do(one.place, other.place), do(other.place, one.place)))
+					a.Must(errors.Join(do(one.place, other.place), do(other.place, one.place)))
 				}
 			}
 		}
@@ -109,17 +109,17 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
 	a.liar.lie.Store(&lie)
-	a.sleep(2 * refresh)
+	a.Sleep(2 * refresh)
 	a.shows(a.liar.of.vault.id, wire.ProblemBase+string(registry.Unverifiable))
 	caught()
 	a.liar.lie.Store(nil)
 	if len(a.evidence(a.resolver)) > 0 {
 		a.restartResolvers(func() {
 			for _, resolver := range a.resolvers() {
-				a.must(os.RemoveAll(a.path(resolver.name + "/evidence")))
+				a.Must(os.RemoveAll(a.Path(resolver.name + "/evidence")))
 			}
 		})
-		a.restartGate(func() { a.must(os.RemoveAll(a.path("gate/resolver/evidence"))) })
+		a.restartGate(func() { a.Must(os.RemoveAll(a.Path("gate/resolver/evidence"))) })
 	}
 }
 
@@ -137,7 +137,7 @@ func (a *attack) restartResolvers(meanwhile func()) {
 }
 
 func (a *attack) evidence(resolver *process) []string {
-	return rogue.Must(fs.Glob(os.DirFS(a.dir), resolver.name+"/evidence/"+strings.Repeat("[0-9a-f]", 64)))
+	return rogue.Must(fs.Glob(os.DirFS(a.Dir), resolver.name+"/evidence/"+strings.Repeat("[0-9a-f]", 64)))
 }
 
 func (a *attack) checkEvidence() {

@@ -29,7 +29,7 @@ func (a *attack) compareResolvers() {
 	fetchesOf := func(resolver *process) int {
 		first := a.lookUp(resolver, unchanged)
 		before := a.bundleRequests(unchanged.home)
-		a.sleep(2 * refresh)
+		a.Sleep(2 * refresh)
 		a.operate(neighbour, registry.Update, "")
 
 		a.until("a newer answer of the "+resolver.name, func() error {
@@ -42,7 +42,7 @@ func (a *attack) compareResolvers() {
 	}
 
 	if fetchesOf(a.resolver) == 0 {
-		a.must(errors.New("the plain resolver has renewed an answer without fetching it"))
+		a.Must(errors.New("the plain resolver has renewed an answer without fetching it"))
 	}
 	// A follower fetches like the other one while it lags, as it may on a busy machine.
 	a.until("an answer that the follower renews from the log", func() error {
@@ -73,7 +73,7 @@ func (a *attack) lookUp(resolver *process, p *person) (record wire.Record) {
 func (a *attack) bundleRequests(c *country) (sum int) {
 	for _, node := range c.nodes {
 		_, metrics, err := get(node.url() + wire.PathMetrics)
-		a.must(err)
+		a.Must(err)
 
 		count, _ := probe.Metric(metrics, "dcann_http_requests_total", wire.PathRecords, wire.SuffixBundle)
 		sum += int(count)

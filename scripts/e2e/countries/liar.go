@@ -27,10 +27,10 @@ type liar struct {
 // newLiar listens where the namespaces reach this process.
 func (n *network) newLiar(c *country) *liar {
 	route, err := net.Dial("udp", c.nodes[0].address) // sends nothing
-	n.must(err)
+	n.Must(err)
 	defer route.Close()
 	listener, err := net.Listen("tcp", route.LocalAddr().(*net.UDPAddr).IP.String()+":0")
-	n.must(err)
+	n.Must(err)
 	l := &liar{of: c}
 	l.Server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: l}}
 	l.Start()
@@ -69,20 +69,20 @@ func hideChange(b *proof.Bundle) {
 
 // fork signs another log of the present size, whose seal has another map, and shows that from now on.
 func (n *network) fork(l *liar) func(*proof.Bundle) {
-	b, err := l.of.client.SubjectBundle(n.ctx, merkle.Key{}, true)
-	n.must(err)
+	b, err := l.of.client.SubjectBundle(n.Ctx, merkle.Key{}, true)
+	n.Must(err)
 
 	c := rogue.Must(b.Checkpoint())
 	seal := proof.Seal{Epoch: b.Seal.Epoch, Time: b.Seal.Time}
 	var p tlogproof.TLogProof
-	n.must(p.Unmarshal([]byte(b.Log)))
+	n.Must(p.Unmarshal([]byte(b.Log)))
 	c.Root = rogue.Must(merkle.NewSeal(merkle.Hash(seal.Root), seal.Epoch, int64(seal.Time))).Hash()
 	for _, left := range p.Hashes { // the last leaf has no neighbours on its right
 		c.Root = tlog.NodeHash(left, c.Root)
 	}
 
 	signer := rogue.Registry{Origin: c.Origin,
-		LogKey: rogue.Must(wallet.ReadKey(n.path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
+		LogKey: rogue.Must(wallet.ReadKey(n.Path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
 	p.Checkpoint = []byte(signer.Sign(c.Text()))
 	return func(b *proof.Bundle) {
 		b.Log = string(p.Marshal())

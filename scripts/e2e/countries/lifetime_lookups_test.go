@@ -48,18 +48,18 @@ type watcher struct {
 // watch creates a passport in a country, and starts to look it up.
 func (l *lookups) watch(c *country) {
 	p := newPerson(c, c.vault)
-	_, err := c.client.Submit(l.ctx, p.signed[0].Bytes())
-	l.must(err)
+	_, err := c.client.Submit(l.Ctx, p.signed[0].Bytes())
+	l.Must(err)
 	l.accept(p, c)
 	l.people = append(l.people, p)
 
 	for _, resolver := range l.resolvers {
 		w := &watcher{resolver: resolver, person: p, failure: errors.New("no lookup has ended")}
 		l.watchers = append(l.watchers, w)
-		l.work.Go(func() {
+		l.Work.Go(func() {
 			for !l.over.Load() {
-				l.must(w.lookUp())
-				l.sleep(lookupPause)
+				l.Must(w.lookUp())
+				l.Sleep(lookupPause)
 			}
 		})
 	}

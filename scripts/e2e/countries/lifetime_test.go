@@ -117,7 +117,7 @@ func (f *lifetime) decideWithoutKeyWarning(format string, args ...any) {
 	flags := fmt.Sprintf(format, args...)
 	draft := fmt.Sprintf("draft-%d.json", f.decisions)
 	if changes := f.dcann("zone propose --dir zone --reason draft --decision 0 --out %s %s", draft, flags); hasKeyWarning(changes) {
-		f.must(errors.New(changes))
+		f.Must(errors.New(changes))
 	}
 
 	f.decide("%s", flags)
@@ -139,7 +139,7 @@ func (f *lifetime) admit(quorum string) {
 	}
 
 	entry := f.dcann("zone entry --retry 3m --cluster %s --operator %[1]s --contact %[1]s --cosigner %s", c.code, witness)
-	f.must(os.WriteFile(f.path("entry.json"), []byte(entry), 0o600))
+	f.Must(os.WriteFile(f.Path("entry.json"), []byte(entry), 0o600))
 	f.decideWithoutKeyWarning("--country entry.json %s", quorum)
 
 	// The second country is one of the others when the third is admitted.
@@ -165,7 +165,7 @@ func (f *lifetime) entry(flags string) string {
 	f.entries++
 	file := fmt.Sprintf("entry-%d.json", f.entries)
 	text := f.dcann("zone entry --retry 3m --cluster %s %s", f.cluster, flags)
-	f.must(os.WriteFile(f.path(file), []byte(text), 0o600))
+	f.Must(os.WriteFile(f.Path(file), []byte(text), 0o600))
 	return file
 }
 
@@ -175,13 +175,13 @@ func (f *lifetime) publish(entry string) { f.decideWithoutKeyWarning("--country 
 func (f *lifetime) expectRefused(entry, reason string) {
 	said, err := f.try("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
 	if err == nil || !strings.Contains(said+err.Error(), reason) {
-		f.must(fmt.Errorf("zone propose: got %s, %v, want a refusal with %q", said, err, reason))
+		f.Must(fmt.Errorf("zone propose: got %s, %v, want a refusal with %q", said, err, reason))
 	}
 }
 
 // published returns the first country as the zone has it.
 func (f *lifetime) published() *federation.Country {
-	return rogue.Must(board.Published(federation.Dir(f.path("zone")), nil)).Find(f.first.code)
+	return rogue.Must(board.Published(federation.Dir(f.Path("zone")), nil)).Find(f.first.code)
 }
 
 // currentLogs returns the keys of the first country's logs that have not ended.
@@ -203,7 +203,7 @@ func (f *lifetime) publishOverlappingEntries() {
 	f.publish(contact)
 
 	if c := f.published(); c.Contact != "desk" || len(c.Accreditation) != 3 || c.Cosigner.Key == "" {
-		f.must(fmt.Errorf("the zone has %+v, want the new contact, three accreditation keys and the witness", c))
+		f.Must(fmt.Errorf("the zone has %+v, want the new contact, three accreditation keys and the witness", c))
 	}
 	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem,xa/stolen.pem")
 }
@@ -224,7 +224,7 @@ func (f *lifetime) submitPolicy(format string, args ...any) {
 	f.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out policy.jwt %s",
 		f.first.nodes[0].url(), f.cluster, fmt.Sprintf(format, args...))
 	f.dcann("policy submit --yes --retry 3m %s policy.jwt", f.config(0))
-	f.must(os.Remove(f.path("policy.jwt")))
+	f.Must(os.Remove(f.Path("policy.jwt")))
 }
 
 // addSpareKey follows "Changing the policy".
@@ -237,7 +237,7 @@ func (f *lifetime) addSpareKey() {
 }
 
 func (f *lifetime) publicKey(file string) jws.Multikey {
-	return rogue.Must(wallet.ReadKey(f.path(file))).Public().Multikey()
+	return rogue.Must(wallet.ReadKey(f.Path(file))).Public().Multikey()
 }
 
 // rotateCheckpointKey follows "Changing the checkpoint key".
@@ -250,9 +250,9 @@ func (f *lifetime) rotateCheckpointKey() {
 	// An entry about something else must not end the key that the nodes are about to use.
 	f.publish(f.entry("--contact operations"))
 
-	key := rogue.Must(os.ReadFile(f.path("next-key.pem")))
+	key := rogue.Must(os.ReadFile(f.Path("next-key.pem")))
 	for i, p := range f.first.nodes {
-		f.must(os.WriteFile(f.path(fmt.Sprintf("xa/n%d/%s", i, node.CheckpointKeyFile)), key, 0o600))
+		f.Must(os.WriteFile(f.Path(fmt.Sprintf("xa/n%d/%s", i, node.CheckpointKeyFile)), key, 0o600))
 		f.dcann("cluster check %s --without n%d --retry 3m", f.config(i), i)
 		f.stop(p)
 		f.start(p)
@@ -262,14 +262,14 @@ func (f *lifetime) rotateCheckpointKey() {
 	f.submitPolicy("--checkpoint %s", keys[1])
 	f.publish(f.entry(""))
 	if now := f.currentLogs(); !slices.Equal(now, keys[1:]) {
-		f.must(fmt.Errorf("the zone has the checkpoint keys %s, want only %s", now, keys[1]))
+		f.Must(fmt.Errorf("the zone has the checkpoint keys %s, want only %s", now, keys[1]))
 	}
 }
 
 // stop ends a server as systemctl does.
 func (f *lifetime) stop(p *process) {
 	if p.running.Stop(syscall.SIGTERM) != 0 {
-		f.must(errors.New(p.running.Report()))
+		f.Must(errors.New(p.running.Report()))
 	}
 	p.kill()
 }
@@ -278,7 +278,7 @@ func (f *lifetime) stop(p *process) {
 func (f *lifetime) rebuildVoter() {
 	lost := f.first.nodes[2]
 	lost.kill()
-	f.must(os.RemoveAll(f.path("xa/n2/data")))
+	f.Must(os.RemoveAll(f.Path("xa/n2/data")))
 
 	f.start(lost)
 	f.dcann("cluster join %s --retry 1m n2=%s", f.config(0), lost.peer)
@@ -287,15 +287,15 @@ func (f *lifetime) rebuildVoter() {
 // replaceAuditorKey replaces the key of an auditor whose disk is trusted. The auditor keeps what it has audited.
 func (f *lifetime) replaceAuditorKey() {
 	f.stop(f.auditor)
-	f.must(os.Remove(f.path("audit1.pem")))
+	f.Must(os.Remove(f.Path("audit1.pem")))
 	f.dcann("key new --out audit1.pem")
 
-	cosigned := rogue.Must(filepath.Glob(f.path("audit1-cosigner/*/checkpoint")))
+	cosigned := rogue.Must(filepath.Glob(f.Path("audit1-cosigner/*/checkpoint")))
 	if len(cosigned) == 0 {
-		f.must(errors.New("the auditor has stored no checkpoint"))
+		f.Must(errors.New("the auditor has stored no checkpoint"))
 	}
 	for _, file := range cosigned {
-		f.must(os.Remove(file))
+		f.Must(os.Remove(file))
 	}
 
 	f.start(f.auditor)
@@ -325,7 +325,7 @@ func (f *lifetime) loseCountry() string {
 
 // restoreFrom follows "Restoring a registry", up to the point at which the nodes are ready.
 func (f *lifetime) restoreFrom(backup string) {
-	f.atOnce(len(f.first.nodes), func(i int) { f.dcann("restore %s %s", f.config(i), backup) })
+	f.Parallel(len(f.first.nodes), func(i int) { f.dcann("restore %s %s", f.config(i), backup) })
 	for _, p := range f.first.nodes {
 		f.start(p)
 	}
@@ -336,7 +336,7 @@ func (f *lifetime) restoreFrom(backup string) {
 
 func (f *lifetime) resetAndRestore() {
 	backup := f.loseCountry()
-	f.atOnce(len(f.first.nodes), func(i int) { f.dcann("cluster reset %s", f.config(i)) })
+	f.Parallel(len(f.first.nodes), func(i int) { f.dcann("cluster reset %s", f.config(i)) })
 	f.restoreFrom(backup)
 }
 
@@ -348,11 +348,11 @@ func (f *lifetime) restoreAfterRotation() {
 	for i, p := range f.first.nodes {
 		f.await(p.url()+wire.PathReady, cause)
 		if status := f.dcann("cluster status %s", f.config(i)); !strings.Contains(status, cause) || strings.Contains(status, "silent") {
-			f.must(fmt.Errorf("cluster status does not blame the policy alone:\n%s", status))
+			f.Must(fmt.Errorf("cluster status does not blame the policy alone:\n%s", status))
 		}
 	}
 	if status, _ := f.try("zone status --retry 0" + follow); !strings.Contains(status, cause) {
-		f.must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
+		f.Must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
 	}
 
 	// The policy cannot be verified now, so the operator names the withdrawn key.
@@ -400,10 +400,10 @@ func (f *lifetime) expectBothKeys() {
 	var verified struct {
 		Zone federation.Countries `json:"zone"`
 	}
-	f.must(json.Unmarshal([]byte(f.dcann("zone verify -o json"+follow)), &verified))
+	f.Must(json.Unmarshal([]byte(f.dcann("zone verify -o json"+follow)), &verified))
 
 	want := []jws.Multikey{f.publicKey(f.cluster + "/accreditation.pem"), f.publicKey(f.cluster + "/accreditation-2.pem")}
 	if got := verified.Zone.Find(f.first.code).Accreditation; !slices.Equal(got, want) {
-		f.must(fmt.Errorf("the zone has the accreditation keys %s, want %s", got, want))
+		f.Must(fmt.Errorf("the zone has the accreditation keys %s, want %s", got, want))
 	}
 }

@@ -52,7 +52,7 @@ func (a *attack) openMarket() {
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit", m.shop.Key.Public().Multikey())
 
 	_, free, err := rogue.Must(fleet.NewWires(1, false)).Addresses(0)
-	a.must(err)
+	a.Must(err)
 	_, port, _ := strings.Cut(free, ":")
 	url := "http://localhost:" + port + "/"
 	key := a.newKey()
@@ -66,8 +66,8 @@ func (a *attack) openMarket() {
 	a.processes = append(a.processes, m.process)
 	a.restartGate(func() {})
 
-	m.gate, err = gates.Discover(a.ctx, id, &registry.Record{Endpoints: []registry.Endpoint{{URL: url}}}, direct.Transport)
-	a.must(err)
+	m.gate, err = gates.Discover(a.Ctx, id, &registry.Record{Endpoints: []registry.Endpoint{{URL: url}}}, direct.Transport)
+	a.Must(err)
 }
 
 // restartGate kills the gate, calls meanwhile, and returns when it is ready again.
@@ -94,7 +94,7 @@ func (a *attack) rotateGate() {
 
 func (a *attack) newCustomers(people []*person) []*customer {
 	all := make([]*customer, len(people))
-	a.atOnce(len(people), func(i int) { all[i] = a.newCustomer(people[i]) })
+	a.Parallel(len(people), func(i int) { all[i] = a.newCustomer(people[i]) })
 	return all
 }
 
@@ -109,7 +109,7 @@ func (a *attack) newCustomer(p *person) *customer {
 	a.shows(p.id, auth.KeyID)
 
 	a.until("a place", func() error {
-		place, err := c.session.Place(a.ctx, "orders", "")
+		place, err := c.session.Place(a.Ctx, "orders", "")
 		c.path = place.Path
 		return err
 	})
@@ -122,10 +122,10 @@ func (a *attack) newCustomer(p *person) *customer {
 	a.shows(p.id, string(d.Digest))
 
 	a.until("a file", func() error {
-		if _, err := c.session.Disclose(a.ctx, "orders", d.Text); err != nil {
+		if _, err := c.session.Disclose(a.Ctx, "orders", d.Text); err != nil {
 			return err
 		}
-		return c.session.Put(a.ctx, c.path, "owner.txt",
+		return c.session.Put(a.Ctx, c.path, "owner.txt",
 			gates.Upload{Body: strings.NewReader(string(p.id)), Size: int64(len(p.id)), Type: "text/plain"})
 	})
 	return c
@@ -133,14 +133,14 @@ func (a *attack) newCustomer(p *person) *customer {
 
 // serve has all customers trade, while the company follows the root zone.
 func (a *attack) serve(customers []*customer) {
-	zone, err := federation.NewFollower(federation.Config{Root: rogue.Must(os.ReadFile(a.path("zone/1.root.json"))),
-		Sources: []string{a.path("zone")}, Dir: federation.Dir(a.path("shop-zone")), Now: time.Now})
-	a.must(err)
+	zone, err := federation.NewFollower(federation.Config{Root: rogue.Must(os.ReadFile(a.Path("zone/1.root.json"))),
+		Sources: []string{a.Path("zone")}, Dir: federation.Dir(a.Path("shop-zone")), Now: time.Now})
+	a.Must(err)
 	defer zone.Close()
-	ctx, done := context.WithCancel(a.ctx)
+	ctx, done := context.WithCancel(a.Ctx)
 	a.all(func() { zone.Run(ctx, zoneRefresh, func(error) {}) }, func() { // a failure shows in the reads
 		defer done()
-		a.atOnce(len(customers), func(i int) { a.trade(customers[i], zone) })
+		a.Parallel(len(customers), func(i int) { a.trade(customers[i], zone) })
 	})
 }
 
@@ -153,7 +153,7 @@ func (a *attack) trade(c *customer, zone *federation.Follower) {
 			Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose},
 		}.Sign(c.grants))
 		a.until("a deposit", func() error {
-			_, err := c.session.Deposit(a.ctx, g)
+			_, err := c.session.Deposit(a.Ctx, g)
 			return err
 		})
 		a.until("the company's access", func() error { return a.use(c, g, zone) })
@@ -167,19 +167,19 @@ func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) err
 	defer r.Close()
 	shop := company.New(a.market.shop, r, company.Options{})
 	defer shop.Close()
-	access, err := shop.Resume(a.ctx, g)
+	access, err := shop.Resume(a.Ctx, g)
 	if err != nil {
 		return err
 	}
 
 	for end := time.Now().Add(random.N(time.Minute)); !a.over.Load() && time.Now().Before(end); {
 		a.read(c, access, false)
-		a.sleep(random.N(400 * time.Millisecond))
+		a.Sleep(random.N(400 * time.Millisecond))
 	}
 
 	a.until("a revocation", func() error {
 		asked := time.Now()
-		_, err := c.session.Revoke(a.ctx, g.Name)
+		_, err := c.session.Revoke(a.Ctx, g.Name)
 		if err != nil {
 			a.refusal("a revocation is refused as "+string(grant.ReasonOf(err)),
 				situation{a.excuses.all(), c.history(), asked}.excusesGate(err), asked, err)
@@ -195,12 +195,12 @@ func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) err
 // read reads the customer's file, and judges the result. revoked says that the gate has answered the revocation.
 func (a *attack) read(c *customer, access *company.Access, revoked bool) {
 	asked := time.Now()
-	got, err := fetchFile(a.ctx, access)
-	a.must(nil)
+	got, err := fetchFile(a.Ctx, access)
+	a.Must(nil)
 	switch {
 	case err == nil:
 		if err := judgeRead(got, string(c.id), revoked); err != nil {
-			a.must(fmt.Errorf("WRONG READ at %s: %w", asked.Format(time.TimeOnly), err))
+			a.Must(fmt.Errorf("WRONG READ at %s: %w", asked.Format(time.TimeOnly), err))
 		}
 		a.count("reads")
 	case revoked && errors.Is(err, grant.Revoked):

@@ -10,32 +10,27 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e"
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
 // network is the directory, the cables and the processes of a run. Each process has a place of its own in the
 // wires.
 type network struct {
-	ctx  context.Context
-	fail context.CancelCauseFunc
-	work sync.WaitGroup
+	e2e.Drill
 
 	binary    string // its name for messages
-	dir       string
 	wires     fleet.Wires
 	processes []*process
 	countries []*country
@@ -67,7 +62,7 @@ const (
 	onHost = -1 // the place of a process that shares the network of this program
 )
 
-// withNetwork runs play, and ends all that it has started. The error is the first that was given to must.
+// withNetwork runs play, and ends all that it has started. The error is the first that was given to Must.
 // binary is the path of dcann; if it is empty, this tree is built.
 func withNetwork(ctx context.Context, netns bool, binary string, play func(*network)) (err error) {
 	n := &network{binary: cmp.Or(binary, "the build of this tree")}
@@ -75,87 +70,51 @@ func withNetwork(ctx context.Context, netns bool, binary string, play func(*netw
 		return err
 	}
 	defer func() { err = errors.Join(err, n.wires.Close()) }()
-	if n.dir, err = os.MkdirTemp("", "dcann-countries."); err != nil {
+	if n.Dir, err = os.MkdirTemp("", "dcann-countries."); err != nil {
 		return err
 	}
 
-	n.ctx, n.fail = context.WithCancelCause(ctx)
-	n.work.Go(func() {
+	err = n.Play(ctx, func() {
 		if binary == "" {
-			n.must(proc.Build(ctx, n.path("dcann"), ""))
+			n.Must(proc.Build(ctx, n.Path("dcann"), ""))
 		} else {
-			n.must(os.Symlink(rogue.Must(filepath.Abs(binary)), n.path("dcann")))
+			n.Must(os.Symlink(rogue.Must(filepath.Abs(binary)), n.Path("dcann")))
 		}
 		play(n)
 	})
-	n.work.Wait()
 
+	var logs string
 	for _, p := range n.processes {
 		p.kill()
+		logs += n.LastLines(p.name)
 	}
-	if n.ctx.Err() != nil {
-		n.showLogs()
-		return fmt.Errorf("%w (see %s)", context.Cause(n.ctx), n.dir)
+	if err != nil {
+		fmt.Fprint(os.Stderr, logs)
+		return fmt.Errorf("%w (see %s)", err, n.Dir)
 	}
-	return os.RemoveAll(n.dir)
-}
-
-// showLogs prints the last lines that each process has logged. In CI, the files are gone with the machine.
-func (n *network) showLogs() {
-	for _, p := range n.processes {
-		text, _ := os.ReadFile(n.path(p.name + ".log")) // none if it was never started
-		lines := slices.Collect(strings.Lines(string(text)))
-		for _, line := range lines[max(0, len(lines)-3):] {
-			fmt.Fprintf(os.Stderr, "%s: %s", p.name, line)
-		}
-	}
-}
-
-// must ends the run and this goroutine after an error, or if the run has ended.
-func (n *network) must(err error) {
-	if err != nil || n.ctx.Err() != nil {
-		n.fail(err)
-		runtime.Goexit()
-	}
-}
-
-func (n *network) sleep(d time.Duration) {
-	timeutil.Sleep(n.ctx, d)
-	n.must(nil)
+	return os.RemoveAll(n.Dir)
 }
 
 // until repeats try until it succeeds.
 func (n *network) until(what string, try func() error) {
-	if err := testkit.Poll(n.ctx, 3*time.Minute, try); err != nil {
-		n.must(fmt.Errorf("%s: %w", what, err))
+	if err := testkit.Poll(n.Ctx, 3*time.Minute, try); err != nil {
+		n.Must(fmt.Errorf("%s: %w", what, err))
 	}
 }
-
-// atOnce runs do for 0 to count-1, each in a goroutine of its own, and waits for all.
-func (n *network) atOnce(count int, do func(i int)) {
-	var work sync.WaitGroup
-	for i := range count {
-		work.Go(func() { do(i) })
-	}
-	work.Wait()
-	n.must(nil)
-}
-
-func (n *network) path(name string) string { return filepath.Join(n.dir, name) }
 
 // dcann runs a command, whose words have no spaces, and returns its output.
 func (n *network) dcann(format string, args ...any) string {
 	out, err := n.try(format, args...)
-	n.must(err)
+	n.Must(err)
 	return out
 }
 
 // try is dcann for a command that may fail.
 func (n *network) try(format string, args ...any) (string, error) {
-	cmd := exec.Command(n.path("dcann"), strings.Fields(fmt.Sprintf(format, args...))...)
-	cmd.Dir = n.dir
+	cmd := exec.Command(n.Path("dcann"), strings.Fields(fmt.Sprintf(format, args...))...)
+	cmd.Dir = n.Dir
 	cmd.Env = []string{"DCANN_WALLET=wallet"}
-	out, err := proc.Check(n.ctx, cmd)
+	out, err := proc.Check(n.Ctx, cmd)
 	return strings.TrimSpace(out), err
 }
 
@@ -166,24 +125,24 @@ func (n *network) add(name, format string, args ...any) *process {
 	p := &process{name: name, place: len(n.processes)}
 	var err error
 	p.peer, p.address, err = n.wires.Addresses(p.place)
-	n.must(err)
+	n.Must(err)
 	p.args = strings.Fields(fmt.Sprintf(format, args...) + " " + p.address + follow)
 	n.processes = append(n.processes, p)
 	return p
 }
 
 func (n *network) start(p *process) {
-	argv := append([]string{n.path("dcann")}, p.args...)
+	argv := append([]string{n.Path("dcann")}, p.args...)
 	if p.place != onHost {
 		argv = n.wires.Command(p.place, argv)
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Dir = n.dir
+	cmd.Dir = n.Dir
 	cmd.Env = append([]string{}, n.env...)
 
 	var err error
-	p.running, err = proc.LaunchWithLog(cmd, n.path(p.name+".log"))
-	n.must(err)
+	p.running, err = proc.LaunchWithLog(cmd, n.Path(p.name+".log"))
+	n.Must(err)
 }
 
 func (p *process) kill() {
@@ -218,7 +177,7 @@ func (n *network) addCountry(nodes int) *country {
 
 	var err error
 	c.client, err = client.New(strings.Join(urls, ","), clientOptions)
-	n.must(err)
+	n.Must(err)
 	n.countries = append(n.countries, c)
 	return c
 }
@@ -228,7 +187,7 @@ func (n *network) addCountry(nodes int) *country {
 func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	for _, c := range n.countries {
 		text := n.dcann("zone entry --cluster %s --operator %[1]s --contact %[1]s %s", c.code, entry(c))
-		n.must(os.WriteFile(n.path(string(c.code)+".json"), []byte(text), 0o600))
+		n.Must(os.WriteFile(n.Path(string(c.code)+".json"), []byte(text), 0o600))
 		zone += fmt.Sprintf(" --country %s.json", c.code)
 	}
 
@@ -245,7 +204,7 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	for _, p := range n.processes {
 		n.start(p)
 	}
-	n.atOnce(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
+	n.Parallel(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
 }
 
 // addResolver adds a resolver with further flags. Its directory has its name.

@@ -91,14 +91,14 @@ func (n *network) accept(p *person, of *country) {
 	said := rogue.Must(registry.AcceptanceContent{Iss: p.vault.id, Sub: p.id, Strand: p.strand.Digest, Accepted: new(true),
 		Iat: time.Now().Unix()}.Sign(p.vault.sign, "sign")).Compact()
 	if of == p.home {
-		_, err := of.client.Submit(n.ctx, []byte(said))
-		n.must(err)
+		_, err := of.client.Submit(n.Ctx, []byte(said))
+		n.Must(err)
 		return
 	}
-	_, pages, err := of.client.Bundle(n.ctx, p.vault.id, proof.Query{}, true)
-	n.must(err)
-	_, err = p.home.client.SubmitWith(n.ctx, wire.PathAcceptances, said, pages)
-	n.must(err)
+	_, pages, err := of.client.Bundle(n.Ctx, p.vault.id, proof.Query{}, true)
+	n.Must(err)
+	_, err = p.home.client.SubmitWith(n.Ctx, wire.PathAcceptances, said, pages)
+	n.Must(err)
 }
 
 // operate sends the next operation until it is acknowledged. to is for a transfer. The edits change the record.
@@ -115,8 +115,8 @@ func (n *network) operate(p *person, act registry.Act, to registry.Country, edit
 	p.signed = append(p.signed, signed{Operation: op, in: p.home.code})
 	p.mu.Unlock()
 	// closed before the second try
-	if _, err := p.home.client.Submit(n.ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) {
-		n.must(err)
+	if _, err := p.home.client.Submit(n.Ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) {
+		n.Must(err)
 	}
 
 	p.mu.Lock()
@@ -138,21 +138,21 @@ func (n *network) move(p *person, to *country) {
 	var arrival string
 	n.until("the arrival of "+string(p.id), func() error {
 		closing, err := wallet.FetchClosing(nil,
-			func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.ctx, p.id, q, true) })
+			func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.Ctx, p.id, q, true) })
 		if err == nil && closing.Bundle.Record.To == "" {
 			err = errors.New("the source has not closed it")
 		}
 		if err == nil {
 			arrival = rogue.Must(closing.Arrival(p.key, p.home.code, time.Now()))
-			_, err = to.client.SubmitWith(n.ctx, wire.PathArrivals, arrival, closing.Pages)
+			_, err = to.client.SubmitWith(n.Ctx, wire.PathArrivals, arrival, closing.Pages)
 		}
 		return err
 	})
 
 	n.until("the departure of "+string(p.id), func() error {
-		there, err := to.client.SubjectBundle(n.ctx, merkle.RecordKey(string(p.id)), true)
+		there, err := to.client.SubjectBundle(n.Ctx, merkle.RecordKey(string(p.id)), true)
 		if err == nil {
-			_, err = p.home.client.SubmitWith(n.ctx, wire.PathDepartures, arrival, there.JSON())
+			_, err = p.home.client.SubmitWith(n.Ctx, wire.PathDepartures, arrival, there.JSON())
 		}
 		return err
 	})
@@ -163,9 +163,9 @@ func (n *network) move(p *person, to *country) {
 
 func (n *network) checkOneHome(p *person) {
 	for _, c := range n.countries {
-		if _, err := c.client.Home(n.ctx, p.id); (c == p.home) != (err == nil) ||
+		if _, err := c.client.Home(n.Ctx, p.id); (c == p.home) != (err == nil) ||
 			err != nil && !errors.Is(err, registry.Misdirected) {
-			n.must(fmt.Errorf("%s lives in %s, and %s says: %v", p.id, p.home.code, c.code, err))
+			n.Must(fmt.Errorf("%s lives in %s, and %s says: %v", p.id, p.home.code, c.code, err))
 		}
 	}
 }

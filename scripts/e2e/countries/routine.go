@@ -24,7 +24,7 @@ import (
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.kill()
 	a.killed(34*time.Second, nil, auditor)
-	a.sleep(3 * time.Second)
+	a.Sleep(3 * time.Second)
 	a.start(witness)
 }
 
@@ -49,9 +49,9 @@ func (a *attack) rotateProviders() {
 // amend has the board change the entry of a country, and returns the new one.
 func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federation.Country) {
 	file := string(c.code) + ".json"
-	a.must(json.Unmarshal(rogue.Must(os.ReadFile(a.path(file))), &entry))
+	a.Must(json.Unmarshal(rogue.Must(os.ReadFile(a.Path(file))), &entry))
 	edit(&entry)
-	a.must(os.WriteFile(a.path(file), rogue.Must(json.Marshal(entry)), 0o600))
+	a.Must(os.WriteFile(a.Path(file), rogue.Must(json.Marshal(entry)), 0o600))
 	a.decide("--overwrite --country %s", file)
 	return entry
 }
@@ -76,13 +76,13 @@ func (a *attack) nextPolicy(c *country, format string, args ...any) {
 func (a *attack) changePolicy(c *country) {
 	file := a.newKey()
 	a.amend(c, func(e *federation.Country) {
-		key := rogue.Must(wallet.ReadKey(a.path(file))).Public().Multikey()
+		key := rogue.Must(wallet.ReadKey(a.Path(file))).Public().Multikey()
 		e.Accreditation = slices.Concat(e.Accreditation[:1], newest(e.Accreditation[1:], key))
 	})
 
 	var withdraw string
 	a.until("the policy of "+string(c.code), func() error {
-		who, err := c.client.Registry(a.ctx)
+		who, err := c.client.Registry(a.Ctx)
 		if err == nil && len(who.Policy.Accreditation) > 1 {
 			withdraw = "--withdraw " + string(who.Policy.Accreditation[1])
 		}
@@ -108,8 +108,8 @@ func (a *attack) rotateLog(c *country) {
 	a.nextPolicy(c, "--checkpoint %s", strings.Join(keys[len(keys)-2:], ","))
 	for i, p := range c.nodes {
 		p.kill()
-		a.must(os.WriteFile(a.path(fmt.Sprintf("%s/n%d/%s", c.code, i, node.CheckpointKeyFile)),
-			rogue.Must(os.ReadFile(a.path(file))), 0o600))
+		a.Must(os.WriteFile(a.Path(fmt.Sprintf("%s/n%d/%s", c.code, i, node.CheckpointKeyFile)),
+			rogue.Must(os.ReadFile(a.Path(file))), 0o600))
 		a.start(p)
 		a.answers(p.url() + "/readyz")
 	}
@@ -137,8 +137,8 @@ func (a *attack) restore(c *country) {
 	for _, p := range c.nodes {
 		p.kill()
 	}
-	a.atOnce(len(c.nodes), func(i int) {
-		a.must(os.RemoveAll(a.path(fmt.Sprintf("%s/n%d/data", c.code, i))))
+	a.Parallel(len(c.nodes), func(i int) {
+		a.Must(os.RemoveAll(a.Path(fmt.Sprintf("%s/n%d/data", c.code, i))))
 		a.dcann("restore --config %s/n%d/node.yaml %s", c.code, i, file)
 		a.start(c.nodes[i])
 	})
@@ -147,15 +147,15 @@ func (a *attack) restore(c *country) {
 	a.addLog(c, fmt.Sprintf("%s/n0/%s", c.code, node.CheckpointKeyFile), epoch)
 	a.shows(unchanged.id, fmt.Sprintf(`/%s/%d"`, c.code, epoch))
 	a.shows(loser.id, wire.ProblemBase+string(registry.Unverifiable))
-	_, err := c.client.Submit(a.ctx, lost.Bytes())
-	a.must(err)
+	_, err := c.client.Submit(a.Ctx, lost.Bytes())
+	a.Must(err)
 	a.shows(loser.id, string(lost.Name))
 }
 
 // epochAfter waits until a country shows a timeline whose epoch is above earlier, and returns that epoch.
 func (a *attack) epochAfter(c *country, earlier uint64) (epoch uint64) {
 	a.until("the next timeline of "+string(c.code), func() error {
-		who, err := c.client.Registry(a.ctx)
+		who, err := c.client.Registry(a.Ctx)
 		if err != nil {
 			return err
 		}
@@ -173,7 +173,7 @@ func (a *attack) settleLeavers() {
 	first := a.countries[0]
 	fourth := a.countries[3]
 	a.leavers = make([]*person, 3)
-	a.atOnce(3, func(i int) { a.leavers[i] = a.newResident([]*country{fourth, fourth, first}[i], first) })
+	a.Parallel(3, func(i int) { a.leavers[i] = a.newResident([]*country{fourth, fourth, first}[i], first) })
 	guest := a.leavers[2]
 	a.relocate(guest, fourth)
 	a.shows(guest.id, guest.endpoint(), fmt.Sprintf(`/%s"`, fourth.code))
@@ -195,12 +195,12 @@ func (a *attack) leave(c *country) {
 	a.shows(stays.id, stays.endpoint())
 	endLifting()
 	a.nodesFollow() // or they refuse the moves
-	a.atOnce(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
+	a.Parallel(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
 
 	a.excuses.begin(excuse{cause: suspended, country: c.code})
 	a.decide("--status %s=left", c.code)
 	a.shows(stays.id, refused)
-	a.atOnce(len(movers), func(i int) {
+	a.Parallel(len(movers), func(i int) {
 		a.shows(movers[i].id, movers[i].endpoint(), fmt.Sprintf(`/%s"`, a.countries[0].code))
 		a.until("a newcomer's look-up", func() error {
 			_, err := a.try("--wallet newcomer-%d resolve %s"+follow, i, movers[i].id)

@@ -121,7 +121,7 @@ func (s *Site) startCosigner(command string) *Server {
 // awaitCosigner waits until the country publishes a checkpoint that the cosigner of a site has signed.
 func (c *Country) awaitCosigner(at *Site) {
 	c.world.Await("a cosignature of "+at.name, func() error {
-		checkpoint, err := c.client.Checkpoint(c.world.ctx)
+		checkpoint, err := c.client.Checkpoint(c.world.Ctx)
 		if err == nil && !strings.Contains(checkpoint, at.cosignerName()) {
 			return fmt.Errorf("the checkpoint is %s", checkpoint)
 		}
@@ -135,7 +135,7 @@ func (c *Country) AwaitPublication() {
 		at, err := client.New(node.URL, client.Options{Transport: c.Site.Client.Transport, Consistency: wire.Linearizable})
 		c.world.Must(err)
 		c.world.Await("a checkpoint at "+node.name, func() error {
-			_, err := at.SubjectBundle(c.world.ctx, merkle.Key{}, true)
+			_, err := at.SubjectBundle(c.world.Ctx, merkle.Key{}, true)
 			return err
 		})
 	}
@@ -154,15 +154,15 @@ func (c *Country) BundleRequests() (sum int) {
 // KeepBusy creates so many passports a second, until stop is called.
 func (c *Country) KeepBusy(perSecond int) (stop func()) {
 	stopped := make(chan struct{})
-	c.world.work.Go(func() {
+	c.world.Work.Go(func() {
 		ticks := time.Tick(time.Second / time.Duration(perSecond))
 		for {
 			select {
 			case <-ticks:
-				c.world.work.Go(func() { c.newPerson(c.Vault, 1) })
+				c.world.Work.Go(func() { c.newPerson(c.Vault, 1) })
 			case <-stopped:
 				return
-			case <-c.world.ctx.Done():
+			case <-c.world.Ctx.Done():
 				return
 			}
 		}

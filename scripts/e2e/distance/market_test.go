@@ -73,12 +73,12 @@ func (r *run) addGate() *Provider {
 	r.addServer(provider.gate)
 
 	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: provider.endpoint}}}
-	gate, err := vault.Discover(r.ctx, provider.ID, record, r.Site("holder").Client.Transport)
+	gate, err := vault.Discover(r.Ctx, provider.ID, record, r.Site("holder").Client.Transport)
 	r.Must(err)
 
 	r.addForStrangers("the gate takes a customer", 0, func(p *Person) error {
 		session := gate.As(grant.Signer{ID: p.ID, KeyID: authKeyID, Key: p.auth}, vault.ScopeHolder)
-		_, err := session.Place(r.ctx, "orders", "")
+		_, err := session.Place(r.Ctx, "orders", "")
 		return err
 	})
 	return provider
@@ -154,7 +154,7 @@ func locationOf(res *http.Response, err error) (string, error) {
 // readReceipt has the shop's application read the customer's file, through the connector and the gate.
 func (r *run) readReceipt(customer registry.ID) error {
 	address := fmt.Sprintf("%s/v1/customers/%s/files/receipt.txt", connectorAPI, customer)
-	request, err := http.NewRequestWithContext(r.ctx, http.MethodGet, address, nil)
+	request, err := http.NewRequestWithContext(r.Ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ type Provider struct {
 func (c *Country) NewProvider(name string) *Provider {
 	c.Site.Run("key new --out %s.pem", name)
 	c.Site.Run("key new --out %s-sign.pem", name)
-	key, err := wallet.ReadKey(c.world.path(name + "-sign.pem"))
+	key, err := wallet.ReadKey(c.world.Path(name + "-sign.pem"))
 	c.world.Must(err)
 
 	p := &Provider{home: c, endpoint: "https://" + name + ".example/", key: key}
@@ -86,7 +86,7 @@ func (c *Country) NewPeople(count int, provider *Provider) []*Person {
 // NewPeopleWithStrands is NewPeople with so many strands in each passport.
 func (c *Country) NewPeopleWithStrands(count int, provider *Provider, strands int) []*Person {
 	w := c.world
-	_, providerProof, err := provider.home.client.Bundle(w.ctx, provider.ID, proof.Query{}, true)
+	_, providerProof, err := provider.home.client.Bundle(w.Ctx, provider.ID, proof.Query{}, true)
 	w.Must(err)
 
 	people := make([]*Person, count)
@@ -124,7 +124,7 @@ func (c *Country) newPerson(provider *Provider, strands int) *Person {
 	w.Must(err)
 	p.ID = p.head.ID
 
-	_, err = c.client.Submit(w.ctx, p.head.Bytes())
+	_, err = c.client.Submit(w.Ctx, p.head.Bytes())
 	w.Must(err)
 	return p
 }
@@ -137,7 +137,7 @@ func (p *Person) submitAcceptance(strand registry.Disclosure, providerProof []by
 		return err
 	}
 
-	ctx := p.home.world.ctx
+	ctx := p.home.world.Ctx
 	if p.provider.home == p.home {
 		_, err = p.home.client.Submit(ctx, []byte(statement.Compact()))
 	} else {
@@ -157,7 +157,7 @@ func (p *Person) RemoveKey() {
 	var err error
 	p.head, err = content.Sign(p.rotation)
 	w.Must(err)
-	_, err = p.home.client.Submit(w.ctx, p.head.Bytes())
+	_, err = p.home.client.Submit(w.Ctx, p.head.Bytes())
 	w.Must(err)
 }
 

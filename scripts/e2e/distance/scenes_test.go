@@ -57,7 +57,7 @@ func (r *run) restart() {
 // newWitness has the users go on while the board adds a witness. Each server fetches the new zone in its own time.
 func (r *run) newWitness() {
 	var over atomic.Bool
-	r.work.Go(func() {
+	r.Work.Go(func() {
 		defer over.Store(true)
 		r.admitWitness()
 	})

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -23,9 +22,9 @@ func (s *Site) dcann(line string) *exec.Cmd {
 	cmd := s.command(append([]string{"nice", "-n", "5", s.program}, strings.Fields(line)...)...)
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"),
-		"SSL_CERT_FILE=" + w.path("tls-cert.pem"),
-		"SSL_CERT_DIR=" + w.path("no-other-authorities"),
-		"DCANN_WALLET=" + w.path(s.name+".wallet"),
+		"SSL_CERT_FILE=" + w.Path("tls-cert.pem"),
+		"SSL_CERT_DIR=" + w.Path("no-other-authorities"),
+		"DCANN_WALLET=" + w.Path(s.name+".wallet"),
 	}
 	return cmd
 }
@@ -33,7 +32,7 @@ func (s *Site) dcann(line string) *exec.Cmd {
 // Try runs a command of dcann at the site, and returns its output.
 func (s *Site) Try(format string, args ...any) (string, error) {
 	line := fmt.Sprintf(format, args...)
-	result, err := proc.Exec(s.world.ctx, s.dcann(line))
+	result, err := proc.Exec(s.world.Ctx, s.dcann(line))
 	if err == nil && result.Code != 0 {
 		err = fmt.Errorf("dcann %.80s: exit code %d: %s", line, result.Code, strings.TrimSpace(result.Stderr))
 	}
@@ -79,7 +78,7 @@ func (s *Site) add(server *Server) *Server {
 func (s *Server) start() {
 	w := s.Site.world
 	var err error
-	s.process, err = proc.LaunchWithLog(s.command(s.line), w.path(s.name+".log"))
+	s.process, err = proc.LaunchWithLog(s.command(s.line), w.Path(s.name+".log"))
 	w.Must(err)
 }
 
@@ -134,14 +133,4 @@ func (s *Server) metric(prefix string, texts ...string) (sum float64, found bool
 	page, err := s.Site.Get(s.URL + wire.PathMetrics)
 	s.Site.world.Must(err)
 	return probe.Metric(page, prefix, texts...)
-}
-
-// lastLines returns the end of the server's log. In CI, the file is gone with the machine.
-func (s *Server) lastLines() (text string) {
-	log, _ := os.ReadFile(s.Site.world.path(s.name + ".log"))
-	lines := slices.Collect(strings.Lines(string(log)))
-	for _, line := range lines[max(0, len(lines)-3):] {
-		text += s.name + ": " + line
-	}
-	return text
 }

@@ -76,7 +76,7 @@ func (s *Site) open(config *tls.Config) error {
 
 	configure := s.command("ip", "-batch", "-")
 	configure.Stdin = strings.NewReader(steps)
-	_, err = proc.Check(s.world.ctx, configure)
+	_, err = proc.Check(s.world.Ctx, configure)
 	return err
 }
 
@@ -90,7 +90,7 @@ const (
 func (w *World) SetCongestionControl(name string) {
 	for _, s := range w.sites {
 		network := netip.PrefixFrom(s.address, 24).Masked()
-		_, err := proc.Check(w.ctx, s.command("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
+		_, err := proc.Check(w.Ctx, s.command("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
 		w.Must(err)
 	}
 }
@@ -109,7 +109,7 @@ func (s *Site) command(argv ...string) *exec.Cmd {
 	network := fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), s.namespace.Fd())
 	enter := []string{network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh"}
 	cmd := exec.Command("nsenter", append(enter, argv...)...)
-	cmd.Dir = s.world.dir
+	cmd.Dir = s.world.Dir
 	return cmd
 }
 

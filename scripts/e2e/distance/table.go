@@ -43,7 +43,7 @@ type Table struct {
 func (s *Server) KeepTable(settings string) *Table {
 	w := s.Site.world
 	name := s.name + "-table"
-	w.Must(os.Mkdir(w.path(name), 0o700))
+	w.Must(os.Mkdir(w.Path(name), 0o700))
 
 	recipe := filepath.Join(e2e.Root(), "docs", "recipes", "customers.py")
 	command := func(line string) *exec.Cmd {
@@ -53,7 +53,7 @@ func (s *Server) KeepTable(settings string) *Table {
 	t := &Table{Worker: s.Site.add(&Server{Site: s.Site, name: name, line: line, command: command}), world: w}
 
 	// The recipe cannot change the journal's mode while another connection reads.
-	database := w.path(filepath.Join(name, "customers.db"))
+	database := w.Path(filepath.Join(name, "customers.db"))
 	w.Await("the recipe's database", func() error {
 		_, err := os.Stat(database + "-wal")
 		return err
@@ -68,7 +68,7 @@ func (s *Server) KeepTable(settings string) *Table {
 
 func (t *Table) open(database string) {
 	w := t.world
-	cmd := exec.CommandContext(w.ctx, "python3", "-c", application, database)
+	cmd := exec.CommandContext(w.Ctx, "python3", "-c", application, database)
 	statements, err := cmd.StdinPipe()
 	w.Must(err)
 	results, err := cmd.StdoutPipe()

@@ -119,7 +119,7 @@ func absentID(country registry.Country, name string) registry.ID {
 // lookUpLive misses the resolver's cache five times a second, from the recipe's address.
 func (r *tableRun) lookUpLive() (stop func()) {
 	var stopped atomic.Bool
-	r.work.Go(func() {
+	r.Work.Go(func() {
 		for i := 0; !stopped.Load(); i++ {
 			path := wire.RecordPath(absentID("xb", fmt.Sprint("live ", i)))
 			response, err := r.resolver.Site.Client.Get(r.resolver.URL + path)

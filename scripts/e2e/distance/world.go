@@ -14,15 +14,13 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/retry"
-	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/scripts/e2e"
 )
 
 const (
@@ -51,13 +49,10 @@ type Config struct {
 //
 // In this package, a method that returns no error calls Must.
 type World struct {
+	e2e.Drill
 	Countries []*Country
 
 	config Config
-	ctx    context.Context
-	fail   context.CancelCauseFunc
-	work   sync.WaitGroup
-	dir    string
 	sites  []*Site
 	router router
 
@@ -71,22 +66,18 @@ type World struct {
 // After an error, the directory with all logs and data stays.
 func Run(ctx context.Context, config Config, play func(*World)) (err error) {
 	w := &World{config: config}
-	if w.dir, err = os.MkdirTemp("", "dcann-distance."); err != nil {
+	if w.Dir, err = os.MkdirTemp("", "dcann-distance."); err != nil {
 		return err
 	}
-	w.ctx, w.fail = context.WithCancelCause(ctx)
-	defer w.fail(nil)
-
-	w.work.Go(func() {
+	err = w.Play(ctx, func() {
 		w.connect(append([]string{"xa", "xb", "xc", "board"}, config.Users...))
 		w.found()
 		play(w)
 	})
-	w.work.Wait()
 
 	var logs string
 	for _, server := range w.servers {
-		logs += server.lastLines()
+		logs += w.LastLines(server.name)
 	}
 	for _, server := range w.servers {
 		server.kill()
@@ -96,11 +87,11 @@ func Run(ctx context.Context, config Config, play func(*World)) (err error) {
 	}
 	w.router.running.Wait()
 
-	if w.ctx.Err() != nil {
+	if err != nil {
 		load, _ := os.ReadFile("/proc/loadavg") // on an overloaded machine, the servers miss their deadlines
-		return fmt.Errorf("%w\n\nThe machine's load: %sThe ends of the logs in %s:\n%s", context.Cause(w.ctx), load, w.dir, logs)
+		return fmt.Errorf("%w\n\nThe machine's load: %sThe ends of the logs in %s:\n%s", err, load, w.Dir, logs)
 	}
-	return os.RemoveAll(w.dir)
+	return os.RemoveAll(w.Dir)
 }
 
 // connect creates the sites, and the network between them.
@@ -159,35 +150,11 @@ func (w *World) Site(name string) *Site {
 	return w.sites[slices.IndexFunc(w.sites, func(s *Site) bool { return s.name == name })]
 }
 
-// Must ends the run and the calling goroutine after an error, or if the run has ended.
-func (w *World) Must(err error) {
-	if err != nil || w.ctx.Err() != nil {
-		w.fail(err)
-		runtime.Goexit()
-	}
-}
-
-// Sleep lets time pass.
-func (w *World) Sleep(d time.Duration) {
-	timeutil.Sleep(w.ctx, d)
-	w.Must(nil)
-}
-
 // Await repeats try until it succeeds. Everything here takes round trips, so faster polling would only cost processor time.
 func (w *World) Await(what string, try func() error) {
-	if err := retry.Run(w.ctx, retry.Policy{For: 3 * time.Minute, First: 100 * time.Millisecond}, try); err != nil {
+	if err := retry.Run(w.Ctx, retry.Policy{For: 3 * time.Minute, First: 100 * time.Millisecond}, try); err != nil {
 		w.Must(fmt.Errorf("wait for %s: %w", what, err))
 	}
-}
-
-// Parallel calls do for 0 to count-1, each in a goroutine of its own, and waits for all.
-func (w *World) Parallel(count int, do func(i int)) {
-	var calls sync.WaitGroup
-	for i := range count {
-		calls.Go(func() { do(i) })
-	}
-	calls.Wait()
-	w.Must(nil)
 }
 
 // AtRate is like Parallel, but starts so many calls a second, whether or not the earlier ones have ended.
@@ -200,13 +167,11 @@ func (w *World) AtRate(perSecond, count int, do func(i int)) {
 
 // WriteFile writes a file in the directory where all commands run.
 func (w *World) WriteFile(name, text string) {
-	w.Must(os.WriteFile(w.path(name), []byte(text), 0o600))
+	w.Must(os.WriteFile(w.Path(name), []byte(text), 0o600))
 }
 
 func (w *World) readFile(name string) string {
-	text, err := os.ReadFile(w.path(name))
+	text, err := os.ReadFile(w.Path(name))
 	w.Must(err)
 	return string(text)
 }
-
-func (w *World) path(name string) string { return filepath.Join(w.dir, name) }

@@ -87,20 +87,18 @@ func head(path, contentType string, length int) string {
 // drip sends the beginning of a request. Then it sends one more byte after each interval every, until the
 // node hangs up. If every is 0, it only waits.
 func drip(begin string, every time.Duration) func(context.Context, *hostile) error {
-	return func(ctx context.Context, h *hostile) error {
-		conn, err := h.send(ctx, h.node.HTTP, 0, begin)
-		if err != nil {
-			return err
-		}
-		defer conn.Close()
-
-		return h.hold(conn, every)
-	}
+	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.HTTP, begin, every) }
 }
 
-// hold keeps a connection open until the node ends it. It writes a newline after each interval every, or
+// hold sends begin, and keeps the connection open until the node ends it. It writes a newline after each interval every, or
 // nothing if every is 0.
-func (h *hostile) hold(conn net.Conn, every time.Duration) error {
+func (h *hostile) hold(ctx context.Context, address, begin string, every time.Duration) error {
+	conn, err := h.send(ctx, address, 0, begin)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+
 	answer := make([]byte, 512)
 	for {
 		if every > 0 {
@@ -199,18 +197,10 @@ func forge(ctx context.Context, h *hostile) error {
 func noise(ctx context.Context, h *hostile) error {
 	b := make([]byte, 4096)
 	_, _ = rand.Read(b)
-	return drip(string(b), 0)(ctx, h)
+	return h.hold(ctx, h.node.HTTP, string(b), 0)
 }
 
 // nodePort connects to the port for other nodes, and waits there.
 func nodePort(begin string) func(context.Context, *hostile) error {
-	return func(ctx context.Context, h *hostile) error {
-		conn, err := h.send(ctx, h.node.Peers, 0, begin)
-		if err != nil {
-			return err
-		}
-		defer conn.Close()
-
-		return h.hold(conn, 0)
-	}
+	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.Peers, begin, 0) }
 }
