@@ -454,6 +454,7 @@ func TestUnansweredWriteHasUnknownOutcome(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()
+		s.noError(s.read(holder)) // gets a token, without which no write is sent
 		s.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 		s.equal("a write's cause", cause.Of(holder.Delete(t.Context(), s.path, "a.txt")), cause.OutcomeUnknown)
 		s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
