@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -99,9 +100,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.current.Load().cluster.WaitReady(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Until(t, n.current.Load().cluster.Bounded)
 
 	status := func() int {
 		w := httptest.NewRecorder()

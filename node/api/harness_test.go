@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/retry"
 	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
@@ -120,7 +121,7 @@ func (steadyClocks) Boot() string             { return "boot" }
 func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()
-	if err := f.cluster.WaitReady(ctx); err != nil {
+	if err := retry.Run(ctx, retry.Policy{For: retry.Forever, First: 2 * time.Millisecond}, f.cluster.Bounded); err != nil {
 		f.Fatal(err)
 	}
 

@@ -139,9 +139,6 @@ func (c *Cluster) Bounded() error { return c.withNetworkCause(c.freshness.checkB
 // false until the node has led or has heard from a leader. The call takes about a hundred nanoseconds.
 func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshness.staleness() }
 
-// WaitReady returns nil as soon as Bounded does. It returns an error when ctx ends, the node closes or the node fails.
-func (c *Cluster) WaitReady(ctx context.Context) error { return c.freshness.waitBounded(ctx) }
-
 // Join makes a node a member, or gives a member another address. It may be called on any node.
 //
 // A new voter first catches up as a nonvoter, because a voter counts for the quorum. Join returns when the node

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -70,25 +69,6 @@ func (f *freshness) checkBounded() error {
 			age.Round(100*time.Millisecond), MaxContactAge)
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: peerrpc.RetryAfter}
-}
-
-// waitBounded waits until checkBounded returns nil.
-func (f *freshness) waitBounded(ctx context.Context) error {
-	ticker := time.NewTicker(2 * time.Millisecond)
-	defer ticker.Stop()
-
-	for f.checkBounded() != nil {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-f.life.Done():
-			return f.life.Err()
-		case <-f.life.Closing():
-			return lifecycle.ErrClosing
-		}
-	}
-	return nil
 }
 
 // advance records that everything acknowledged before t is applied. It never moves asOf back.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -262,4 +263,23 @@ func (n *node) mustHaveNoLogGap(t testing.TB) {
 	if s := n.Status(); s.LogFirst > s.Durable+1 {
 		t.Fatalf("the log begins at %d and the state is durable up to %d, want no gap", s.LogFirst, s.Durable)
 	}
+}
+
+// WaitReady returns nil as soon as Bounded does. It returns an error when ctx ends, the node closes or the node fails.
+func (c *Cluster) WaitReady(ctx context.Context) error {
+	ticker := time.NewTicker(2 * time.Millisecond)
+	defer ticker.Stop()
+
+	for c.freshness.checkBounded() != nil {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-c.life.Done():
+			return c.life.Err()
+		case <-c.life.Closing():
+			return lifecycle.ErrClosing
+		}
+	}
+	return nil
 }

@@ -73,7 +73,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	return c
 }
 
-// Open starts the node on the Raft log in cfg.Dir and the state st. It returns when Raft runs; WaitReady waits until the node
+// Open starts the node on the Raft log in cfg.Dir and the state st. It returns when Raft runs; Bounded says when the node
 // can answer bounded reads.
 //
 // If there is no log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. With cfg.Net, Open waits until

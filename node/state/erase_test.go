@@ -396,3 +396,16 @@ func disclosuresInRow(key, value []byte) (out [][]byte) {
 	}
 	return out
 }
+
+// CompactErased takes all steps of a scrub without a pause. It returns once the files that held erased data are deleted.
+func (s *Store) CompactErased(ctx context.Context) error {
+	if err := s.BeginScrub(ctx, 0); err != nil {
+		return err
+	}
+	for s.ScrubStatus().Running {
+		if err := s.ScrubStep(ctx); err != nil {
+			return err
+		}
+	}
+	return s.DequeueErasures(ctx, s.ScrubStatus().Clean)
+}

@@ -50,7 +50,7 @@ type tableScrub struct {
 type ScrubStatus struct {
 	Clean    uint64          // no table holds what the Raft entries up to this index have erased
 	Running  bool            // a pass has begun, and needs more calls of ScrubStep
-	Began    registry.Millis // when the latest pass began; 0 if there was none, or CompactErased made it
+	Began    registry.Millis // when the latest pass began; 0 if there was none
 	Progress float64         // about which share of the running pass is done; 1 if none runs
 
 	// These count the compactions that ended during a step, since the store was opened.
@@ -73,26 +73,9 @@ func (s *Store) ScrubStatus() ScrubStatus {
 	return status
 }
 
-// CompactErased removes the bytes of erased and dropped data from the files of the store. It returns once the files
-// that held them are deleted. It rewrites the SSTables that contain such data, in the worst case all of them. Reads and
-// ApplyBatch continue meanwhile. The caller must also truncate the Raft log up to ErasureIndex, and delete older
-// snapshots of the state.
-//
-// To pace that work, use BeginScrub, ScrubStep and DequeueErasures instead.
-func (s *Store) CompactErased(ctx context.Context) error {
-	if err := s.BeginScrub(ctx, 0); err != nil {
-		return err
-	}
-	for s.ScrubStatus().Running {
-		if err := s.ScrubStep(ctx); err != nil {
-			return err
-		}
-	}
-	return s.DequeueErasures(ctx, s.ScrubStatus().Clean)
-}
-
 // BeginScrub begins a pass for everything that is erased so far, in place of a running one. It does nothing if the latest pass
-// covers all of that.
+// covers all of that. To wipe the data, the caller must also truncate the Raft log up to ErasureIndex, and delete older
+// snapshots of the state.
 func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err

@@ -24,7 +24,7 @@ import (
 //   - Registry time is the leader's clock, as recorded in each Raft entry.
 
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
-// Close are safe for concurrent use. Of these, only CompactErased, ScrubStep, SetConfiguration, FollowLog, TrySeal and
+// Close are safe for concurrent use. Of these, only ScrubStep, SetConfiguration, FollowLog, TrySeal and
 // UpdateCounts wait for ApplyBatch.
 type Store struct {
 	// From Options.
@@ -319,7 +319,7 @@ func (s *Store) StateHash() (index uint64, hash [32]byte) {
 }
 
 // ErasureIndex returns the index of the last entry that erased data permanently. To wipe that data from the disk,
-// truncate the Raft log up to this index and call CompactErased.
+// truncate the Raft log up to this index and scrub the tables (BeginScrub).
 func (s *Store) ErasureIndex() uint64 { return s.visible.Load().applied.Erasure }
 
 // DueTick reports whether scheduled work, such as deleting expired data, is due at registry time now. Applying any

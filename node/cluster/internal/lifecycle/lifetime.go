@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 )
@@ -105,14 +106,7 @@ func (l *Lifetime) Go(f func()) { l.goroutines.Go(f) }
 func (l *Lifetime) Wait() { l.goroutines.Wait() }
 
 // Sleep waits for d. It returns false if the node closes first.
-func (l *Lifetime) Sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-l.closing:
-		return false
-	}
-}
+func (l *Lifetime) Sleep(d time.Duration) bool { return timeutil.Sleep(l.ctx, d) }
 
 // Repeat calls do once per interval, until the node closes.
 func (l *Lifetime) Repeat(interval time.Duration, do func()) {
