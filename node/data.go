@@ -10,8 +10,8 @@ import (
 
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/startup"
 )
 
 // checkData reports whether the data directory holds a registry. It refuses an interrupted reset or restore, and a state
@@ -21,7 +21,7 @@ func checkData(data string) (exists bool, err error) {
 	if err := checkResetFinished(data); err != nil {
 		return false, err
 	}
-	if cluster.RestoreInterrupted(data) {
+	if startup.RestoreInterrupted(data) {
 		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
 	}
 

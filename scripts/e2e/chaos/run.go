@@ -168,10 +168,7 @@ func (t *trial) torment(ctx context.Context) error {
 	waited := !t.goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })
 	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
 		well, cancel := context.WithTimeout(ctx, endPatience)
-		if unhealthy := t.fleet.Well(well); unhealthy != nil && ctx.Err() == nil {
-			detail := fmt.Sprintf("%v after everything was repaired: %v", endPatience, unhealthy)
-			t.court.add(history.Violation{Kind: history.NoRecovery, Detail: detail})
-		}
+		t.blame(ctx, fmt.Sprintf("%v after everything was repaired", endPatience), t.fleet.Well(well))
 		cancel()
 	}
 	rest()

@@ -19,16 +19,14 @@ type watched struct {
 
 // watch looks for a new leader twice a second, and prints the progress every ten seconds.
 func (t *trial) watch(ctx context.Context) {
-	look := time.NewTicker(500 * time.Millisecond)
-	defer look.Stop()
-	tell := time.NewTicker(10 * time.Second)
-	defer tell.Stop()
+	look := time.Tick(500 * time.Millisecond)
+	tell := time.Tick(10 * time.Second)
 
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-look.C:
+		case <-look:
 			leader, term := t.fleet.Leader(ctx)
 			t.watched.mu.Lock()
 			if leader != nil && term > t.watched.term {
@@ -38,7 +36,7 @@ func (t *trial) watch(ctx context.Context) {
 				t.watched.term = term
 			}
 			t.watched.mu.Unlock()
-		case <-tell.C:
+		case <-tell:
 			fmt.Fprintln(t.err, t.progress())
 		}
 	}

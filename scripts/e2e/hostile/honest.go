@@ -64,12 +64,9 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 
 	began := time.Now()
 	end := time.After(lasts)
-	read := time.NewTicker(readEvery)
-	write := time.NewTicker(writeEvery)
-	tell := time.NewTicker(tellEvery)
-	defer read.Stop()
-	defer write.Stop()
-	defer tell.Stop()
+	read := time.Tick(readEvery)
+	write := time.Tick(writeEvery)
+	tell := time.Tick(tellEvery)
 
 	var toldReads, toldWrites int
 	var all sync.WaitGroup
@@ -81,7 +78,7 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 		case <-end:
 			all.Wait()
 			return figures{len(h.reads), len(h.writes), percentile(h.reads), percentile(h.writes), h.refused}, nil
-		case <-tell.C:
+		case <-tell:
 			h.mu.Lock()
 			reads := slices.Clone(h.reads[toldReads:])
 			writes := slices.Clone(h.writes[toldWrites:])
@@ -91,14 +88,14 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 			h.mu.Unlock()
 			say("%6v  of late a read took %v and a write %v (99th percentile); %d refused so far",
 				time.Since(began).Round(time.Second), percentile(reads).Round(time.Microsecond), percentile(writes).Round(time.Microsecond), refused)
-		case at := <-read.C:
+		case at := <-read:
 			for _, c := range h.clients {
 				all.Go(func() {
 					_, err := c.Record(ctx, h.ids[i%len(h.ids)])
 					h.note(&h.reads, at, err)
 				})
 			}
-		case at := <-write.C:
+		case at := <-write:
 			all.Go(func() {
 				op, err := chaosload.NewCreate(fleet.Country)
 				if err == nil {

@@ -70,8 +70,7 @@ func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *hist
 	for range 5 {
 		*e = history.Event{Client: auditor}
 		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)
-		var broken *brokenAnswer
-		if errors.As(err, &broken) {
+		if broken, ok := errors.AsType[*brokenAnswer](err); ok {
 			l.config.Violation(history.Violation{Kind: history.Broken, ID: s.ID, Detail: broken.detail})
 			return nil
 		}

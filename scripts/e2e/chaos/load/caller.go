@@ -161,8 +161,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	defer c.owed[n.Name].Add(-1)
 	res, err := c.http.Do(req)
 	if err != nil {
-		var op *net.OpError
-		if errors.As(err, &op) && op.Op == "dial" {
+		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 			return errNotSent
 		}
 		return nil

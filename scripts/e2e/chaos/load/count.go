@@ -18,18 +18,13 @@ type Counts struct {
 	NotSent      int // calls that reached no node
 	// LongestGap is the longest time without an acknowledged write, and GapAt is when it ended.
 	LongestGap, GapAt time.Duration
-	LastAck           time.Duration
 }
 
 // counts collects what Counts reports. It is safe for concurrent use.
 type counts struct {
-	mu      sync.Mutex
-	calls   map[string]map[string]int
-	acks    int
-	notSent int
-	gap     time.Duration
-	gapAt   time.Duration
-	last    time.Duration
+	mu sync.Mutex
+	Counts
+	last time.Duration // of the last acknowledgement
 }
 
 func (c *counts) add(n *int) {
@@ -52,19 +47,19 @@ func (c *counts) event(e *history.Event) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.calls == nil {
-		c.calls = map[string]map[string]int{}
+	if c.Calls == nil {
+		c.Calls = map[string]map[string]int{}
 	}
-	if c.calls[what] == nil {
-		c.calls[what] = map[string]int{}
+	if c.Calls[what] == nil {
+		c.Calls[what] = map[string]int{}
 	}
-	c.calls[what][how]++
+	c.Calls[what][how]++
 
 	if e.Action == history.Submit && e.Outcome == history.OK {
-		c.acks++
-		if gap := e.Return - c.last; c.acks > 1 && gap > c.gap {
-			c.gap = gap
-			c.gapAt = e.Return
+		c.Acknowledged++
+		if gap := e.Return - c.last; c.Acknowledged > 1 && gap > c.LongestGap {
+			c.LongestGap = gap
+			c.GapAt = e.Return
 		}
 		c.last = max(c.last, e.Return)
 	}
@@ -73,8 +68,9 @@ func (c *counts) event(e *history.Event) {
 func (c *counts) snapshot() Counts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := Counts{Calls: map[string]map[string]int{}, Acknowledged: c.acks, NotSent: c.notSent, LongestGap: c.gap, GapAt: c.gapAt, LastAck: c.last}
-	for what, how := range c.calls {
+	s := c.Counts
+	s.Calls = map[string]map[string]int{}
+	for what, how := range c.Calls {
 		s.Calls[what] = maps.Clone(how)
 	}
 	return s

@@ -158,7 +158,7 @@ func (c *client) run(ctx context.Context) error {
 		switch {
 		case errors.Is(err, errNotSent):
 			e = nil
-			l.count.add(&l.count.notSent)
+			l.count.add(&l.count.NotSent)
 		case errors.As(err, &broken):
 			l.config.Violation(history.Violation{Kind: history.Broken, ID: f.holder.create.ID, Detail: broken.detail})
 		case err != nil:
@@ -210,7 +210,7 @@ func (c *client) probe(f *file) {
 		switch {
 		case errors.Is(err, errNotSent):
 			e = nil
-			d.load.count.add(&d.load.count.notSent)
+			d.load.count.add(&d.load.count.NotSent)
 		case errors.As(err, &broken):
 			d.load.config.Violation(history.Violation{Kind: history.Broken, ID: f.holder.create.ID, Detail: broken.detail})
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -124,19 +125,12 @@ func newPace(rate float64) *pace {
 }
 
 func (p *pace) run(ctx context.Context) {
-	tick := time.NewTicker(p.every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	timeutil.Every(ctx, p.every, func() {
 		select {
 		case p.permit <- struct{}{}:
 		default:
 		}
-	}
+	})
 }
 
 // wait waits until a call may begin. It returns false when ctx is done.

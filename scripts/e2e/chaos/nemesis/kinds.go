@@ -1,8 +1,6 @@
 package nemesis
 
 import (
-	"context"
-
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
@@ -77,6 +75,3 @@ var lanes = []struct {
 		{Transfer, nil, transfer},
 	}},
 }
-
-// always returns a context for repairs, which are made even if the run is over.
-func always(ctx context.Context) context.Context { return context.WithoutCancel(ctx) }

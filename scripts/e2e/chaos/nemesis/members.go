@@ -24,8 +24,8 @@ func members(ctx context.Context, l *lane) error {
 	defer l.claims.free(n)
 
 	l.config.Log.Info("remove", "node", n.Name)
-	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return remove(ctx, leader, n) }) {
-		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " cannot be removed"})
+	leave := func(ctx context.Context, leader *fleet.Node) error { return remove(ctx, leader, n) }
+	if !l.insist(ctx, n.Name+" cannot be removed", leave) {
 		return nil
 	}
 
@@ -36,11 +36,10 @@ func members(ctx context.Context, l *lane) error {
 		return err
 	}
 
-	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return leader.Join(ctx, n) }) {
-		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " was removed and wiped, and cannot join again"})
-		return nil
+	join := func(ctx context.Context, leader *fleet.Node) error { return leader.Join(ctx, n) }
+	if l.insist(ctx, n.Name+" was removed and wiped, and cannot join again", join) {
+		l.recovered(ctx, Members, n)
 	}
-	l.recovered(ctx, Members, n)
 	return nil
 }
 
@@ -64,9 +63,8 @@ func diskLost(ctx context.Context, l *lane) error {
 	// Wait for the node to be ready before looking at its vote. Until it is admitted, the leader may still
 	// report its old vote.
 	l.recovered(ctx, DiskLost, n)
-	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) }) {
-		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " lost its disk, and does not get its vote back"})
-	}
+	l.insist(ctx, n.Name+" lost its disk, and does not get its vote back",
+		func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) })
 	return nil
 }
 
@@ -128,9 +126,10 @@ func transfer(ctx context.Context, l *lane) error {
 }
 
 // insist asks the current leader again and again until it succeeds, as an operator would while things fail.
-// It gives up after patience, or when ctx is done.
-func (l *lane) insist(ctx context.Context, what func(context.Context, *fleet.Node) error) bool {
-	for deadline := time.Now().Add(patience); ctx.Err() == nil && time.Now().Before(deadline); l.pause(ctx, 100, 100) {
+// It does so also if the run is over. After patience it reports failure as a violation, and returns false.
+func (l *lane) insist(ctx context.Context, failure string, what func(context.Context, *fleet.Node) error) bool {
+	ctx = context.WithoutCancel(ctx)
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); l.pause(ctx, 100, 100) {
 		leader, _ := l.fleet.Leader(ctx)
 		if leader == nil {
 			continue
@@ -143,5 +142,7 @@ func (l *lane) insist(ctx context.Context, what func(context.Context, *fleet.Nod
 		}
 		l.config.Log.Info("refused", "leader", leader.Name, "error", err)
 	}
+
+	l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: failure})
 	return false
 }

@@ -58,9 +58,8 @@ func rolledBack(ctx context.Context, l *lane) error {
 		return err
 	}
 	l.recovered(ctx, RolledBack, l.fleet.Nodes()...)
-	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) }) {
-		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " was rolled back, and does not get its vote back"})
-	}
+	l.insist(ctx, n.Name+" was rolled back, and does not get its vote back",
+		func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) })
 	return nil
 }
 

@@ -31,21 +31,9 @@ func newShowCommand(s *program.Session) *cobra.Command {
 }
 
 func runShow(ctx context.Context, s *program.Session, arg string) error {
-	id, err := program.ParseID(arg)
-	if err != nil {
-		return err
-	}
-	c, err := s.Network().Client()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-
-	r, err := proving.Record(ctx, s, c, id)
-	if err != nil {
-		return err
-	}
-	return s.Show(r, func(w io.Writer) { render.WriteLookup(w, r) })
+	return render.ShowRecord(ctx, s, arg, func(c *client.Client, ctx context.Context, id registry.ID) (wire.Record, error) {
+		return proving.Record(ctx, s, c, id)
+	})
 }
 
 // The values of --role, and of --status in dcann org status. No operator signs pending: an organisation is

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 )
 
 // resolveFlags are the flags that dcann resolve and dcann watch share.
@@ -184,7 +185,7 @@ func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) erro
 	case opts.document:
 		return resolveDocument(ctx, s, args[0])
 	case one:
-		return render.ShowRecord(ctx, s, args[0])
+		return render.ShowRecord(ctx, s, args[0], (*client.Client).Record)
 	}
 
 	node, err := s.Network().Client()

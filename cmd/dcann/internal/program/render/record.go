@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/jws"
@@ -59,8 +60,9 @@ func Shown(r wire.Record) (s shownRecord) {
 	return s
 }
 
-// ShowRecord fetches the record that arg names, and prints it unverified.
-func ShowRecord(ctx context.Context, s *program.Session, arg string) error {
+// ShowRecord prints the record that arg names, as fetch returns it.
+func ShowRecord(ctx context.Context, s *program.Session, arg string,
+	fetch func(*client.Client, context.Context, registry.ID) (wire.Record, error)) error {
 	id, err := program.ParseID(arg)
 	if err != nil {
 		return err
@@ -71,7 +73,7 @@ func ShowRecord(ctx context.Context, s *program.Session, arg string) error {
 		return err
 	}
 	defer c.Close()
-	r, err := c.Record(ctx, id)
+	r, err := fetch(c, ctx, id)
 	if err != nil {
 		return err
 	}
