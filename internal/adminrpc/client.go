@@ -24,8 +24,8 @@ import (
 
 // Client calls one server. It is safe for concurrent use.
 //
-// A call that cannot be served now fails with the kind Unavailable, and is repeated for the time Retry. But a request that may
-// have had an effect is never repeated: unless it is a GET, its error has the cause outcome-unknown.
+// A call that cannot be served now fails with the kind Unavailable, and is repeated for the time Retry. If a request other than
+// a GET may have had an effect, its error has the cause outcome-unknown, and it is repeated only with Idempotent.
 type Client struct {
 	Server  string // such as "gate", for messages
 	Address string // unix:PATH or host:port
@@ -34,6 +34,8 @@ type Client struct {
 	Retry   time.Duration
 	Timeout time.Duration // of each try, with its response; 0: none
 	Silence time.Duration // without Timeout, how long the server may give no sign of life; 0: forever
+
+	Idempotent bool // every call of this server is safe to repeat
 
 	// Gate selects the rules for a gate. Its refusal can follow a partial effect, so only the dial is retried. And it announces
 	// TrailerError with each success, which tells it from another server behind a forwarded socket.
@@ -82,7 +84,7 @@ func (c Client) Stream(ctx context.Context, method, path string, in any) (*Respo
 			return false, 0
 		}
 		mayHaveActed := c.Gate && requests > 0 || method != http.MethodGet && cause.Of(err) == cause.OutcomeUnknown
-		return !mayHaveActed, failure.RetryAfter
+		return c.Idempotent || !mayHaveActed, failure.RetryAfter
 	}}
 	res, err := retry.Do(ctx, policy, func() (*Response, error) { return c.try(ctx, method, path, body, &requests) })
 	if err != nil && requests > 1 {
@@ -95,8 +97,8 @@ type repeated struct{ error }
 
 func (r repeated) Unwrap() error { return r.error }
 
-// Repeated reports whether a failed call has reached the server more than once. A node of 0.20.0 does not say if it has acted
-// on a request that it refuses, so a later refusal may only mean that the work is done.
+// Repeated reports whether a failed call has reached the server more than once. Its refusal may then only mean that an
+// earlier try has done the work.
 func Repeated(err error) bool { return errors.As(err, new(repeated)) }
 
 // try makes one try, and counts it in requests unless nothing was sent.

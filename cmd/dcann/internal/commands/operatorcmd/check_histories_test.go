@@ -30,14 +30,18 @@ func (n scriptedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// client serves n in memory, until the test ends.
 func (n scriptedNode) client(t *testing.T, session *program.Session, timeout time.Duration) *admin {
+	return &admin{app: session, Client: adminrpc.Client{Address: serveNode(t, n), Timeout: timeout}}
+}
+
+// serveNode serves n in memory, until the test ends.
+func serveNode(t *testing.T, n http.Handler) (address string) {
 	dial := outbound.Dial
 	t.Cleanup(func() { outbound.Dial = dial })
 	outbound.Dial = func(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
 		return memnet.Dial(ctx, network, address)
 	}
-	return &admin{app: session, Client: adminrpc.Client{Address: memnet.Serve(t, n).Listener.Addr().String(), Timeout: timeout}}
+	return memnet.Serve(t, n).Listener.Addr().String()
 }
 
 func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {

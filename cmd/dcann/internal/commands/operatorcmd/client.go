@@ -67,7 +67,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 	}
 
 	op := &admin{app: a, file: o.file, Client: adminrpc.Client{
-		Server: "node", Address: o.admin, Retry: a.Retry, Timeout: a.Timeout, Silence: a.Timeout,
+		Server: "node", Address: o.admin, Retry: a.Retry, Timeout: a.Timeout, Silence: a.Timeout, Idempotent: true,
 		Advice: ". See dcann cluster status. If this node stays silent, ask another node: run that command there, with its settings",
 	}}
 	if o.admin != "" {

@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/cause"
-	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -120,12 +119,7 @@ it counts towards the quorum until you do. The command asks before it removes a 
 			return err
 		}
 
-		err := op.Call(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: args[0]}, nil)
-		removedByEarlierTry := adminrpc.Repeated(err) && errors.Is(err, registry.NotFound)
-		if cause.Of(err) == cause.OutcomeUnknown && op.awaitRemoval(ctx, args[0]) == nil { // a removed leader may not answer
-			err = nil
-		}
-		if err != nil && !removedByEarlierTry {
+		if err := op.remove(ctx, args[0]); err != nil {
 			return err
 		}
 		return a.Did(map[string]string{"removed": args[0]},
@@ -133,18 +127,18 @@ it counts towards the quorum until you do. The command asks before it removes a 
 	})
 }
 
-// awaitRemoval returns nil once the node knows that the named member is removed. It waits for as long as --retry says.
-func (op *admin) awaitRemoval(ctx context.Context, name string) error {
-	return retry.Run(ctx, op.app.RetryIf(nil), func() error {
-		o, err := op.overview(ctx)
-		if err != nil || o.Removed && o.Node == name {
-			return err
+// remove takes a member out of the cluster. It also succeeds if a try whose response was lost has done that.
+func (op *admin) remove(ctx context.Context, name string) error {
+	err := op.Call(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: name}, nil)
+	if adminrpc.Repeated(err) && errors.Is(err, registry.NotFound) {
+		return nil
+	}
+	if cause.Of(err) == cause.OutcomeUnknown && errors.Is(err, registry.Unavailable) { // a removed node forwards no request
+		if o, _ := op.overview(ctx); o.Removed && o.Node == name {
+			return nil
 		}
-		if slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == name }) {
-			return errors.New("it is still a member")
-		}
-		return checkLeaderAnswered(o)
-	})
+	}
+	return err
 }
 
 // confirmRemoval asks before the cluster loses a voter that works.
