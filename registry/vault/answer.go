@@ -54,9 +54,15 @@ func Refused(err error) bool {
 }
 
 // unanswered gives err the cause "outcome-unknown" if r is a write that was sent, and the gate's answer to it has not come.
+// A gate's own failure without a cause is no better: it may have stored the write first.
 func unanswered(r *http.Request, err error) error {
 	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
-	if e, ok := errors.AsType[*grant.Error](err); ok && e.Reason == Unreachable && !reads {
+	e, ok := errors.AsType[*grant.Error](err)
+	if !ok || reads {
+		return err
+	}
+	failed := e.Reason == Internal || e.Reason == Unavailable || e.Reason == UpstreamFailed
+	if e.Reason == Unreachable || failed && e.Cause == nil {
 		e.Cause = cause.OutcomeUnknown
 	}
 	return err

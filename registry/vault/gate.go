@@ -203,7 +203,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	if answer.StatusCode/100 == 2 {
 		return answer, nil
 	}
-	return nil, Refusal(answer)
+	return nil, unanswered(r, Refusal(answer))
 }
 
 // RetryAfter returns the wait that the header Retry-After asks for, in seconds or as a date (RFC 9110). It is 0 without one.

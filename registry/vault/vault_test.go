@@ -128,6 +128,43 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	}
 }
 
+// A gate of 0.20.0 sends no cause, and no gate sends one with an internal error.
+func TestWriteThatFailsInsideGateHasUnknownOutcome(t *testing.T) {
+	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
+	for body, want := range map[string]string{
+		`{"reason":"internal"}`:                       "outcome-unknown",
+		`{"reason":"unavailable"}`:                    "outcome-unknown",
+		`{"reason":"upstream"}`:                       "outcome-unknown",
+		`{"reason":"unavailable","cause":"stopping"}`: "stopping",
+		`{"reason":"invalid"}`:                        "",
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.URL.Path == vault.WellKnown:
+				fmt.Fprintf(w, `{"issuer":"http://%s/","dcann_provider":%q}`, r.Host, provider)
+			case r.Method == http.MethodDelete:
+				w.Header().Set(vault.HeaderGate, "1")
+				w.WriteHeader(http.StatusServiceUnavailable)
+				fmt.Fprint(w, body)
+			default:
+				fmt.Fprint(w, `{"access_token":"a","expires_in":300}`)
+			}
+		}))
+		defer server.Close()
+
+		record := &registry.Record{Endpoints: []registry.Endpoint{{URL: server.URL + "/"}}}
+		g, err := vault.Discover(t.Context(), provider, record, server.Client().Transport)
+		if err != nil {
+			t.Fatal(err)
+		}
+		holder := g.As(grant.Signer{ID: provider, KeyID: "k", Key: testkit.Key()}, vault.ScopeHolder)
+		err = holder.Delete(t.Context(), "s/1", "a.txt")
+		if e, ok := errors.AsType[*grant.Error](err); !ok || e.CauseCode() != want {
+			t.Errorf("%s: got %#v, want the cause %q", body, err, want)
+		}
+	}
+}
+
 // FuzzCheckName: a name that passes stays below its folder, however a server decodes or cleans it.
 func FuzzCheckName(f *testing.F) {
 	for _, seed := range []string{"a/b.json", "100% ü", "../a", "%2e%2e/a", `..\a`, "a//b", "..;/a"} {
