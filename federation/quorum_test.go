@@ -90,7 +90,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		p := board.Propose(base, fx.now)
 		c.change(p)
 		fx.must(p.Check(base, fx.now))
-		got := slices.DeleteFunc(p.Changes(base), func(line string) bool { return !strings.HasPrefix(line, "WARNING: ") })
+		got := p.Warnings(base)
 		if !slices.EqualFunc(got, c.want, strings.Contains) {
 			t.Errorf("%s: got warnings %q, want %q", name, got, c.want)
 		}

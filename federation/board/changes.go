@@ -49,8 +49,12 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 		}
 	}
 
-	lines = append(lines, quorumWarnings(p.Countries, base)...)
-	lines = append(lines, accreditationWarnings(p.Countries, base)...)
+	return append(lines, p.Warnings(base)...)
+}
+
+// Warnings returns the warnings with which Changes ends.
+func (p *Proposal) Warnings(base *federation.Zone) []string {
+	lines := slices.Concat(quorumWarnings(p.Countries, base), accreditationWarnings(p.Countries, base))
 	_, isValid := p.drafts(base) // by the key of each member who has signed
 	for _, key := range slices.Sorted(maps.Keys(isValid)) {
 		if !isValid[key] {

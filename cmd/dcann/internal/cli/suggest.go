@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -151,6 +152,8 @@ func NearCommand(c *cobra.Command, words []string) string {
 	return input.Suggest(near)
 }
 
+var seeHelp = errtag.New("See %s --help") // command
+
 // FlagError says what is wrong with a flag, and where its help is.
 func FlagError(c *cobra.Command, err error) error {
 	if words := c.Flags().Args(); len(words) > 0 && c.HasSubCommands() && !strings.Contains(c.Use, " ") {
@@ -158,11 +161,7 @@ func FlagError(c *cobra.Command, err error) error {
 	}
 
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
-		cause := wrong.Unwrap().Error()
-		if !strings.HasSuffix(cause, "?") { // a suggestion says enough
-			cause += ": see " + c.CommandPath() + " --help"
-		}
-		return program.Usagef("--%s %q: %s", wrong.GetFlag().Name, wrong.GetValue(), cause)
+		return seeHelp.Of(program.Usagef("--%s %q: %v", wrong.GetFlag().Name, wrong.GetValue(), wrong.Unwrap()), c.CommandPath())
 	}
 
 	hint := ""

@@ -23,13 +23,7 @@ func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, 
 	changes := p.Changes(base)
 	missing := p.Missing(base)
 
-	lines := slices.Concat(proposalHeader(p, base), diff(p, base))
-	for _, change := range changes {
-		if strings.HasPrefix(change, "WARNING: ") {
-			lines = append(lines, change)
-		}
-	}
-	lines = append(lines, missing...)
+	lines := slices.Concat(proposalHeader(p, base), diff(p, base), p.Warnings(base), missing)
 	if missing == nil {
 		lines = append(lines, "enough members have signed; next: "+publishCommand(base, path))
 	}
