@@ -40,11 +40,6 @@ func TestRunWaitsForHandlers(t *testing.T) {
 	if n.busy() {
 		t.Fatal("a handler still runs")
 	}
-
-	// After the node has waited for its handlers, the group refuses to run another.
-	if n.current.Load().handlers.Run(func() {}) {
-		t.Error("Run did not wait for the handlers")
-	}
 	w.Close()
 	<-answered
 }

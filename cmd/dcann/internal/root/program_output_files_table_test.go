@@ -22,13 +22,13 @@ import (
 // directWriters has the files, or directories, that may write without Session.Write, by reason.
 var directWriters = map[string]string{
 	"it is the rule": "program/target.go",
-	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go server/process/ready_file.go " +
+	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
 		"cli/lists/run.go cli/lists/spool.go cli/changes/store.go",
 	"it edits a file that it has parsed": "commands/keycmd/seal.go commands/operatorcmd/update_config.go",
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
-	"the program chooses the names": "apps/demo/ accreditation/desk/ server/registries.go apps/companycmd/fetch_once.go " +
+	"the program chooses the names": "apps/demo/ accreditation/desk/ apps/companycmd/fetch_once.go " +
 		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/verifycmd/watch_state.go commands/benchcmd/store.go " +
-		"commands/watchercmd/ready.go commands/operatorcmd/dir.go commands/zonecmd/zone.go server/first_start.go",
+		"commands/watchercmd/checks.go commands/operatorcmd/dir.go commands/zonecmd/zone.go",
 	"it opens the console": "program/passphrase.go",
 }
 

@@ -31,6 +31,7 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	} {
 		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
 		p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
+		p.watched.isAuditor = true
 		p.watched.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
 		warnings, err := ready(p)
 		if got := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(got, c.wantText) {
