@@ -7,6 +7,7 @@
 // TypeScript programs against the packed tarball of the JavaScript client, and against a client that is generated from
 // openapi.yaml. Further tests do a provider's job with stock JWT libraries, and use generated clients at all three servers.
 //
+// TestLibrariesReadCauses has real nodes refuse writes, and reads the cause's code in Go, JavaScript and Python.
 // TestPreviousRecipes runs the previous release's recipes against today's servers.
 //
 // They have the tag e2e, and need what .ci/tools.sh lists for the suite. Their Go libraries are in modules of their own.
