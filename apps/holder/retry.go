@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -58,6 +59,8 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 		return t.send(r)
 	}
 
+	var inDoubt bool
+
 	// The caller gets the last try's answer and err, so Persist sees only the statuses that it may wait out.
 	_ = t.device.Persist(r.Context(), func() error {
 		if answer != nil {
@@ -77,9 +80,13 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 		case answer.StatusCode == http.StatusTooManyRequests:
 			return &grant.Error{Reason: vault.RateLimited, RetryAfter: vault.RetryAfter(answer.Header)}
 		case answer.StatusCode == http.StatusServiceUnavailable:
+			inDoubt = inDoubt || vault.MayHaveStored(r, answer)
 			return &grant.Error{Reason: vault.Unavailable, RetryAfter: vault.RetryAfter(answer.Header)}
 		}
 		return nil
 	})
+	if inDoubt && answer != nil {
+		answer.Header.Set(cause.Header, string(cause.OutcomeUnknown))
+	}
 	return answer, err
 }

@@ -92,11 +92,22 @@ func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 // reason is as for CheckAnswer.
 func Refusal(answer *http.Response) error {
 	defer answer.Body.Close()
-	p, own := problemOf(answer.Request, answer)
+	return refusalIn(answer.Request, answer)
+}
+
+// MayHaveStored reports whether r is a write that may have been stored, although its answer is a refusal. The body can be read again.
+// A transport that repeats such a write sets the header Dcann-Cause of its last answer to "outcome-unknown".
+func MayHaveStored(r *http.Request, answer *http.Response) bool {
+	return cause.Of(unanswered(r, refusalIn(r, answer))) == cause.OutcomeUnknown
+}
+
+func refusalIn(r *http.Request, answer *http.Response) error {
+	p, own := problemOf(r, answer)
 	if !own {
 		return foreign("the vault", answer)
 	}
 	refusal := p.err(answer.StatusCode)
+	refusal.Cause = cause.Among(refusal.Cause, cause.Remote(answer.Header.Get(cause.Header)))
 	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
 	refusal.RequestID = httpheader.RequestIDIn(answer.Header)
 	return refusal
@@ -111,6 +122,7 @@ func foreign(vault string, answer *http.Response) error {
 		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
 	}
 
+	e.Cause = cause.Among(e.Cause, cause.Remote(answer.Header.Get(cause.Header)))
 	e.RetryAfter = RetryAfter(answer.Header)
 	e.RequestID = httpheader.RequestIDIn(answer.Header)
 	return e

@@ -32,7 +32,7 @@ func TestErrorsAndWarningsHaveTheirHintsInEachFormat(t *testing.T) {
 		"-o json": {&program.Session{Output: "json"}, `{"message":"WARNING: no leader",` + hints + "}",
 			`{"error":{"kind":"unavailable","cause":"no-leader","detail":"no leader; details: n1 is down",` + hints + "}}"},
 		"JSON log": {&program.Session{LogsJSON: true}, `"level":"WARN","msg":"notice",` + hints + `,"message":"WARNING: no leader"}`,
-			`"msg":"exiting",` + hints + `,"kind":"unavailable","error":"no leader; details: n1 is down","exit_code":3}`},
+			`"msg":"exiting",` + hints + `,"kind":"unavailable","cause":"no-leader","error":"no leader; details: n1 is down","exit_code":3}`},
 	} {
 		expect := func(want string, print func()) {
 			var stderr strings.Builder

@@ -1,0 +1,62 @@
+package holder
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// refusing answers the first request with 503 and this cause, and later ones with 404.
+type refusing struct {
+	cause cause.Cause
+	tries int
+}
+
+func (g *refusing) RoundTrip(r *http.Request) (*http.Response, error) {
+	status, reason, why := http.StatusNotFound, vault.NotFound, cause.Cause("")
+	if g.tries++; g.tries == 1 {
+		status, reason, why = http.StatusServiceUnavailable, vault.Unavailable, g.cause
+	}
+
+	w := httptest.NewRecorder()
+	w.Header().Set(vault.HeaderGate, "1")
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.Header().Set("Retry-After", "1")
+	w.WriteHeader(status)
+	fmt.Fprintf(w, `{"status":%d,"reason":%q,"cause":%q}`, status, string(reason), string(why))
+	answer := w.Result()
+	answer.Request = r
+	return answer, nil
+}
+
+func TestRepeatedWriteKeepsUnknownOutcome(t *testing.T) {
+	for _, c := range []struct {
+		method      string
+		first, want cause.Cause
+	}{
+		{http.MethodDelete, cause.OutcomeUnknown, cause.OutcomeUnknown},
+		{http.MethodDelete, "", cause.OutcomeUnknown}, // as from a gate of 0.20.0
+		{http.MethodDelete, cause.Stopping, ""},
+		{http.MethodGet, "", ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			gate := &refusing{cause: c.first}
+			r := httptest.NewRequestWithContext(t.Context(), c.method, "https://vault.example/s/a.txt", nil)
+			r.Body = nil
+			answer, err := retrying{gate, &Device{Retry: time.Minute}}.RoundTrip(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if got := cause.Of(vault.Refusal(answer)); got != c.want || gate.tries != 2 {
+				t.Errorf("%s after the cause %q: got %q after %d tries, want %q", c.method, string(c.first), string(got), gate.tries, string(c.want))
+			}
+		})
+	}
+}
