@@ -49,14 +49,14 @@ type Process struct {
 	WaitsForDisk bool  // its requests read from a large store, so it needs more threads than a small machine has processors
 	MemoryLimit  int64 // Run sets it before it opens the server; 0 if there is none
 
-	Watched      bool // systemd waits for its messages, so it must not start if it cannot send them
+	Watched      bool // systemd waits for its messages: it must not start if it cannot send them, and ends sooner if broken
 	ReportsEarly bool // it sends READY=1 as soon as it is open, and not with the ready file
 
 	OnReady func(Addresses) // is called once the ready file is written
 	Exit    func()          // ends the process
 }
 
-// How much longer than its settings say a server may take to end: if it is broken, and if it is stopped and flushes.
+// How much longer than its settings say a server may take to end: if it is broken and Watched, and otherwise.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
@@ -79,9 +79,10 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	defer work.Wait()
 	ended := make(chan struct{})
 	defer close(ended)
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	work.Go(func() { p.exitIfHung(ctx.Done(), p.Delay+p.Grace+stopGrace, ended) })
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	limit := p.Delay + p.Grace + stopGrace
+	work.Go(func() { p.exitIfHung(ctx, ctx.Done(), limit, ended) })
 	work.Go(func() { manager.Starting(ctx) })
 
 	manager.Send("STATUS=opening the data")
@@ -92,19 +93,23 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	case err != nil:
 		return err
 	}
-	work.Go(func() { p.exitIfHung(s.Broken(), p.Grace+brokenGrace, ended) })
+	brokenLimit := limit // an auditor that ends with a finding still flushes its state
+	if p.Watched {
+		brokenLimit = p.Grace + brokenGrace
+	}
+	work.Go(func() { p.exitIfHung(ctx, s.Broken(), brokenLimit, ended) })
 
 	var supervision sync.WaitGroup
 	var unannounced error
 	supervision.Go(func() { manager.Live(ctx, s.Alive) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
-		stop() // after an error, nobody would learn that the server is ready
+		stop(unannounced) // after an error, nobody would learn that the server is ready
 		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
 
 	err = s.Run(ctx)
-	stop()
+	stop(err)
 	supervision.Wait()
 	err = errors.Join(err, unannounced, removeReadyFile(p.ReadyFile))
 	return errors.Join(err, s.Close())
@@ -139,7 +144,7 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 }
 
 // exitIfHung ends the process unless the server has ended within limit after begun. All that it has acknowledged is on disk.
-func (p *Process) exitIfHung(begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
+func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:
 	case <-ended:
@@ -147,7 +152,8 @@ func (p *Process) exitIfHung(begun <-chan struct{}, limit time.Duration, ended <
 
 	select {
 	case <-time.After(limit):
-		p.Log.Error("the server cannot shut down, most likely because its disk hangs: the process is ended")
+		p.Log.Error("the server cannot shut down, most likely because its disk hangs: the process is ended",
+			"stopped_by", context.Cause(ctx)) // the command no longer prints it
 		p.Exit()
 	case <-ended:
 	}

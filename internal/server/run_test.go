@@ -1,13 +1,14 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"log/slog"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -28,13 +29,16 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 	const afterStop = delay + grace + stopGrace
 	for _, row := range []struct {
 		name, hangs string
-		fails       bool          // a job fails, and nobody stops the server
+		fails       bool // a job fails, and nobody stops the server
+		watched     bool
 		takes, want time.Duration // how long the step blocks, and when the process is ended; 0: never
 	}{
 		{name: "opening", hangs: "open", takes: time.Hour, want: afterStop},
 		{name: "a job", hangs: "run", takes: time.Hour, want: afterStop},
 		{name: "closing", hangs: "close", takes: time.Hour, want: afterStop},
-		{name: "a job after a failure", hangs: "run", fails: true, takes: time.Hour, want: grace + brokenGrace},
+		{name: "a job after a failure", hangs: "run", fails: true, watched: true, takes: time.Hour, want: grace + brokenGrace},
+		{name: "closing after a failure", hangs: "close", fails: true, takes: time.Hour, want: afterStop},
+		{name: "slow closing after a failure", hangs: "close", fails: true, takes: afterStop - time.Second},
 		{name: "slow closing", hangs: "close", takes: afterStop - time.Second},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -63,8 +67,10 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 
 				start := time.Now()
 				var exited time.Duration
-				p := &Process{Log: slog.New(slog.DiscardHandler), Delay: delay, Grace: grace, OnReady: func(Addresses) {},
-					Exit: func() { exited = cmp.Or(exited, time.Since(start).Round(time.Second)) }}
+				var log strings.Builder
+				var exit sync.Once
+				p := &Process{Log: slog.New(slog.NewTextHandler(&log, nil)), Delay: delay, Grace: grace, Watched: row.watched,
+					OnReady: func(Addresses) {}, Exit: func() { exit.Do(func() { exited = time.Since(start).Round(time.Second) }) }}
 				err := Run(ctx, p, func(ctx context.Context) (Server, error) {
 					return OpenHTTP(ctx, p, service.Config{Data: t.TempDir()}, func(context.Context, *HTTP) (*Parts, error) {
 						step("open")
@@ -73,6 +79,9 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 				})
 				if exited != row.want || (err != nil) != row.fails {
 					t.Errorf("the process was ended after %s, and Run returned %v: want %s", exited, err, row.want)
+				}
+				if row.fails && row.want == afterStop && !strings.Contains(log.String(), io.ErrUnexpectedEOF.Error()) {
+					t.Errorf("the log lacks the error that stopped the server:\n%s", &log)
 				}
 			})
 		})
