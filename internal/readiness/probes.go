@@ -26,6 +26,8 @@ func (p Probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch name, below := strings.CutPrefix(r.URL.Path, prefix); {
 	case below && name == "livez":
 		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		_, _ = w.Write([]byte("ok\n")) // an error means that the client has disconnected
 	case below && name == "readyz":
 		requestlog.SetRoute(w, wire.PathReady)

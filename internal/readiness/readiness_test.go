@@ -58,6 +58,17 @@ func TestEachAudienceGetsItsForm(t *testing.T) {
 	}
 }
 
+func TestProbesArePlainTextThatNoCacheKeeps(t *testing.T) {
+	const want = "map[Cache-Control:[no-store] Content-Type:[text/plain; charset=utf-8] X-Content-Type-Options:[nosniff]]"
+	for _, path := range []string{"/livez", "/readyz"} {
+		w := httptest.NewRecorder()
+		Probes{Checks: func() List { return healthy }}.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		if got := fmt.Sprint(w.Header()); got != want {
+			t.Errorf("%s: got %s, want %s", path, got, want)
+		}
+	}
+}
+
 func TestMetricsFollowTheChecks(t *testing.T) {
 	for _, test := range []struct {
 		checks List
