@@ -27,10 +27,10 @@ const (
 
 // JournalReport describes a journal that a restore needed.
 type JournalReport struct {
-	ID           string // as in the journal's first line
-	State        JournalState
-	Size         int64 // of the longest file, in bytes
-	SizeAtBackup int64 // 0 if the backup does not know it
+	ID           string       `json:"id"` // as in the journal's first line
+	State        JournalState `json:"state"`
+	Size         int64        `json:"size"`         // of the longest file, in bytes
+	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not know it
 }
 
 // Journals returns the journals that were in use in the hour before the backup, and the given ones that have begun or grown
