@@ -27,15 +27,10 @@ import (
 type (
 	PlaceInfo   = places.Info
 	PlaceFilter = places.Filter
+	MappedPlace = places.Mapped
 	DamagedFile = damage.File
 	Orphan      = files.Orphan
 )
-
-// MappedPlace is a place that its provider has added.
-type MappedPlace struct {
-	Path, Folder string
-	Warning      string // not empty if the upstream may lack the folder
-}
 
 // Customers returns the operations on customers and invitations.
 func (g *Gate) Customers() *Customers { return g.customers }
@@ -53,8 +48,7 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder st
 		return MappedPlace{}, err
 	}
 
-	added, err := g.places.AddAt(ctx, passport, id, folder)
-	p := MappedPlace{Path: added.Path, Folder: added.Folder}
+	p, err := g.places.AddAt(ctx, passport, id, folder)
 	if err != nil || g.config.Upstream == nil {
 		return p, err
 	}

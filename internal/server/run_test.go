@@ -68,9 +68,9 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 				start := time.Now()
 				var exited time.Duration
 				var log strings.Builder
-				var exit sync.Once
 				p := &Process{Log: slog.New(slog.NewTextHandler(&log, nil)), Delay: delay, Grace: grace, Watched: row.watched,
-					OnReady: func(Addresses) {}, Exit: func() { exit.Do(func() { exited = time.Since(start).Round(time.Second) }) }}
+					OnReady: func(Addresses) {}}
+				p.Exit = sync.OnceFunc(func() { exited = time.Since(start).Round(time.Second) })
 				err := Run(ctx, p, func(ctx context.Context) (Server, error) {
 					return OpenHTTP(ctx, p, service.Config{Data: t.TempDir()}, func(context.Context, *HTTP) (*Parts, error) {
 						step("open")

@@ -69,7 +69,6 @@ type Config struct {
 	HTTP api.Config // without Metrics
 
 	// These are as in api.ResolverConfig.
-	Role            string
 	Deadline        time.Duration `min:"100ms" max:"20s" help:"how long a lookup waits for registries, and a batch for an unresponsive one: 100ms to 20s"`
 	MissesPerSecond int           `never:"-1" help:"cache misses per client address, or never to disable. Bursts can be 120 times as large. One identifier gets a tenth of both limits"`
 }

@@ -38,6 +38,7 @@ type Info struct {
 // Mapped is a place that its provider has added.
 type Mapped struct {
 	Path, Folder string
+	Warning      string // not empty if the upstream may lack the folder
 }
 
 // Filter selects places. The zero value selects all.

@@ -111,8 +111,8 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 		return gd, nil
 	}
 
-	var hasCustomers bool
-	if err := s.View(ctx, func(t *rows.Txn) error { hasCustomers = t.HasPlaces(); return nil }); err != nil {
+	hasCustomers, err := s.HasRows(ctx, rows.PrefixPlace)
+	if err != nil {
 		return nil, err
 	}
 
