@@ -100,7 +100,10 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 		raft = options.raft(cl)
 	}
 	config.Checks = func() readiness.List {
-		return readiness.List{readiness.Fail.Check("reads", raft.(interface{ Ready() error }).Ready())}
+		if faulty, ok := raft.(interface{ Ready() error }); ok {
+			return readiness.List{readiness.Fail.Check("reads", faulty.Ready())}
+		}
+		return readiness.List{readiness.Fail.Check("reads", cl.Unready()...)}
 	}
 	if f.Server, err = New(config, raft, store, slog.New(slog.NewTextHandler(f.log, nil))); err != nil {
 		t.Fatal(err)
