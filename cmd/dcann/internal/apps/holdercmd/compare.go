@@ -46,31 +46,19 @@ func coalitionID(typed string) (registry.ID, error) {
 	return id, err
 }
 
-type compareQuestionsOptions struct {
-	Access
-	coalition string
-}
-
 func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
-	opts := new(compareQuestionsOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:         "questions DID",
 		Short:       "show a coalition's questions",
 		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.coalition = args[0]
-			return withPassport(c.Context(), opts, runCompareQuestions)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runCompareQuestions)
 }
 
-func runCompareQuestions(ctx context.Context, opts *compareQuestionsOptions, p *holder.Passport) error {
-	c, err := fetchCoalition(ctx, p, opts.coalition)
+func runCompareQuestions(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.args[0])
 	if err != nil {
 		return err
 	}
@@ -203,31 +191,20 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 }
 
-type compareWithdrawOptions struct {
-	Access
-	coalition string
-}
-
 func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
-	opts := new(compareWithdrawOptions)
-	c := &cobra.Command{
+	opts := &argsOptions{revoking: true}
+	return opts.bind(s, &cobra.Command{
 		Use:         "withdraw DID",
 		Short:       "revoke your answer, and delete it",
 		Long:        "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
 		Example:     "  dcann compare withdraw did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.coalition = args[0]
-			return withPassportToRevoke(c.Context(), opts, runCompareWithdraw)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runCompareWithdraw)
 }
 
-func runCompareWithdraw(ctx context.Context, opts *compareWithdrawOptions, p *holder.Passport) error {
-	id, err := coalitionID(opts.coalition)
+func runCompareWithdraw(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	id, err := coalitionID(opts.args[0])
 	if err != nil {
 		return err
 	}

@@ -25,15 +25,8 @@ type standing struct {
 	Rank   *compare.Rank  `json:"rank,omitzero"`
 }
 
-type compareShowOptions struct {
-	Access
-	coalition string
-	ranges    []string
-}
-
 func newCompareShowCommand(s *program.Session) *cobra.Command {
-	opts := new(compareShowOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "show DID [NAME=FROM..TO…]",
 		Short: "show a group's results, and your rank",
 		Long: `Downloads and verifies the whole table, and totals your group locally, so nobody learns which group
@@ -44,23 +37,16 @@ Groups of fewer than 200 get no chart or rank, because the noise would dominate.
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:        cli.AtLeast("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.coalition = args[0]
-			opts.ranges = args[1:]
-			return withPassport(c.Context(), opts, runCompareShow)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runCompareShow)
 }
 
-func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Passport) error {
-	c, err := fetchCoalition(ctx, p, opts.coalition)
+func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.args[0])
 	if err != nil {
 		return err
 	}
 	q := c.Questions
-	group, err := typedRanges(q, q.Names()[:len(q.By)], opts.ranges)
+	group, err := typedRanges(q, q.Names()[:len(q.By)], opts.args[1:])
 	if err != nil {
 		return err
 	}

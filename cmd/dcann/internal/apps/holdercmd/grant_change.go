@@ -39,14 +39,9 @@ func eachGrant(ctx context.Context, s *program.Session, find func(context.Contex
 	return errors.Join(showGrants(s, done), failed)
 }
 
-type grantRevokeOptions struct {
-	Access
-	grants []string
-}
-
 func newGrantRevokeCommand(s *program.Session) *cobra.Command {
-	opts := new(grantRevokeOptions)
-	c := &cobra.Command{
+	opts := &argsOptions{revoking: true}
+	return opts.bind(s, &cobra.Command{
 		Use:   "revoke GRANT…",
 		Short: "revoke grants immediately and permanently",
 		Long: `Permanently revokes grants, including their successors from renewals or moves. Once your vault
@@ -64,17 +59,11 @@ your wallet drops the grant without a receipt.`,
   dcann grant revoke "Corner Shop"`,
 		Args:        cli.AtLeast("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Quick},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.grants = args
-			return withPassportToRevoke(c.Context(), opts, runGrantRevoke)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runGrantRevoke)
 }
 
-func runGrantRevoke(ctx context.Context, opts *grantRevokeOptions, p *holder.Passport) error {
-	return eachGrant(ctx, opts.session, p.Grants.FindToRevoke, opts.grants, p.Revocations.Revoke, func(ended []*holder.Grant) {
+func runGrantRevoke(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	return eachGrant(ctx, opts.session, p.Grants.FindToRevoke, opts.args, p.Revocations.Revoke, func(ended []*holder.Grant) {
 		remaining := map[registry.ID][]grant.Name{}
 		for _, g := range ended {
 			if _, known := remaining[g.Grantee]; !known {
@@ -142,14 +131,8 @@ func runGrantRenew(ctx context.Context, opts *grantRenewOptions, p *holder.Passp
 	})
 }
 
-type grantConfirmOptions struct {
-	Access
-	grants []string
-}
-
 func newGrantConfirmCommand(s *program.Session) *cobra.Command {
-	opts := new(grantConfirmOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "confirm GRANT…",
 		Short: "reactivate grants that a restored vault has paused or lost",
 		Long: `Reactivates grants after your vault was restored from a backup. A restored vault pauses your grants,
@@ -158,17 +141,11 @@ If another device has replaced a lost grant, that grant is dropped and its succe
 		Example:     `  dcann grant confirm bciqk3v5xa2m`,
 		Args:        cli.AtLeast("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.grants = args
-			return withPassport(c.Context(), opts, runGrantConfirm)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runGrantConfirm)
 }
 
-func runGrantConfirm(ctx context.Context, opts *grantConfirmOptions, p *holder.Passport) error {
-	return eachGrant(ctx, opts.session, p.Grants.Find, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
+func runGrantConfirm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	return eachGrant(ctx, opts.session, p.Grants.Find, opts.args, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
 		if err := p.Consent.Resume(ctx, g); err != nil {
 			return nil, err
 		}

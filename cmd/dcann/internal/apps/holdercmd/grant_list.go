@@ -92,30 +92,18 @@ func showGrants(s *program.Session, list []*holder.Grant) error {
 	})
 }
 
-type grantShowOptions struct {
-	Access
-	grant string
-}
-
 func newGrantShowCommand(s *program.Session) *cobra.Command {
-	opts := new(grantShowOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:         "show GRANT",
 		Short:       "describe a grant in plain language",
 		Example:     `  dcann grant show bciqk3v5xa2m`,
 		Args:        cli.Exactly("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.grant = args[0]
-			return withPassport(c.Context(), opts, runGrantShow)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runGrantShow)
 }
 
-func runGrantShow(ctx context.Context, opts *grantShowOptions, p *holder.Passport) error {
-	found, err := p.Grants.Find(ctx, opts.grant)
+func runGrantShow(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	found, err := p.Grants.Find(ctx, opts.args[0])
 	if found == nil {
 		return err
 	}

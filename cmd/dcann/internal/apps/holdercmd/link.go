@@ -137,13 +137,8 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	return linked(opts.session, l)
 }
 
-type linkListOptions struct {
-	Access
-}
-
 func newLinkListCommand(s *program.Session) *cobra.Command {
-	opts := new(linkListOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "list",
 		Short: "list your identity links, and warn of those that expire within 14 days",
 		Long: `Lists your identity links. The status is "live", or the reason why a company would reject the link,
@@ -151,15 +146,10 @@ such as link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, _ []string) error {
-			return withPassport(c.Context(), opts, runLinkList)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runLinkList)
 }
 
-func runLinkList(ctx context.Context, opts *linkListOptions, p *holder.Passport) error {
+func runLinkList(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	list, err := p.Links.List(ctx)
 	if err != nil {
 		return err
@@ -178,14 +168,8 @@ func runLinkList(ctx context.Context, opts *linkListOptions, p *holder.Passport)
 	})
 }
 
-type linkRemoveOptions struct {
-	Access
-	link string
-}
-
 func newLinkRemoveCommand(s *program.Session) *cobra.Command {
-	opts := new(linkRemoveOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "remove LINK",
 		Short: "delete an identity link from your vault",
 		Long: `Deletes an identity link. LINK is a name from dcann link list, or a kind if you have only one link
@@ -193,17 +177,11 @@ of that kind. Grants that disclose the link stay active: end them with dcann gra
 		Example:     `  dcann link remove mobile`,
 		Args:        cli.Exactly("LINK"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.link = args[0]
-			return withPassport(c.Context(), opts, runLinkRemove)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runLinkRemove)
 }
 
-func runLinkRemove(ctx context.Context, opts *linkRemoveOptions, p *holder.Passport) error {
-	l, err := p.Links.Remove(ctx, input.Trim(opts.link))
+func runLinkRemove(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	l, err := p.Links.Remove(ctx, input.Trim(opts.args[0]))
 	if err != nil {
 		return err
 	}

@@ -15,15 +15,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 )
 
-type owedOptions struct {
-	Access
-	grants []string
-}
-
 // NewOwedCommand returns dcann owed.
 func NewOwedCommand(s *program.Session) *cobra.Command {
-	opts := new(owedOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "owed [GRANT…]",
 		Short: "show what each company owes you, also as CSV",
 		Long: `Lists the grants that promise you money or a discount, and totals the money per company. It verifies
@@ -37,17 +31,11 @@ saves.`,
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.grants = args
-			return withPassport(c.Context(), opts, runOwed)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runOwed)
 }
 
-func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
-	grants, unreached := p.Grants.WholeHistory(ctx, opts.grants...)
+func runOwed(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	grants, unreached := p.Grants.WholeHistory(ctx, opts.args...)
 	if grants == nil && unreached != nil {
 		return unreached
 	}

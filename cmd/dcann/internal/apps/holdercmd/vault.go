@@ -161,14 +161,8 @@ func showDeleted(s *program.Session, list []holder.Deleted) error {
 	})
 }
 
-type vaultRmOptions struct {
-	Access
-	path string
-}
-
 func newVaultRmCommand(s *program.Session) *cobra.Command {
-	opts := new(vaultRmOptions)
-	c := &cobra.Command{
+	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "rm STRAND[/NAME]",
 		Short: "delete a file, or a whole strand",
 		Long: `Deletes a file or a whole strand. For a strand, it prompts, then revokes the strand's grants,
@@ -181,18 +175,13 @@ command also prompts for a single file.`,
   dcann vault rm purchases`,
 		Args:        cli.Exactly("STRAND[/NAME]"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.path = args[0]
-			return withPassport(c.Context(), opts, runVaultRm)
-		},
-	}
-	opts.AddFlags(s, c)
-	return c
+	}, runVaultRm)
 }
 
-func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) error {
-	strand, name := inVault(opts.path)
-	if strand == opts.path { // "purchases/$file" with a variable that is not set must not delete the strand
+func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	path := opts.args[0]
+	strand, name := inVault(path)
+	if strand == path { // "purchases/$file" with a variable that is not set must not delete the strand
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}
@@ -201,7 +190,7 @@ func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) e
 	if err := p.Trash.DeleteFile(ctx, strand, name); err != nil {
 		return err
 	}
-	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", opts.path)
+	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", path)
 }
 
 type vaultUndeleteOptions struct {

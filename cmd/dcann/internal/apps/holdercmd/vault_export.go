@@ -15,14 +15,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 )
 
-type vaultExportOptions struct {
-	Access
-	file string
-}
-
 func newVaultExportCommand(s *program.Session) *cobra.Command {
-	opts := new(vaultExportOptions)
-	c := &cobra.Command{
+	c := new(argsOptions).bind(s, &cobra.Command{
 		Use:   "export FILE",
 		Short: "export all your files, grants and receipts to a ZIP file",
 		Long: `Writes your files, grants and receipts to a ZIP file, with each file's time and digest. The export
@@ -43,25 +37,20 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
 		Example:     `  dcann vault export copy.zip`,
 		Args:        cli.Exactly("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.file = args[0]
-			return withPassport(c.Context(), opts, runVaultExport)
-		},
-	}
-	opts.AddFlags(s, c)
+	}, runVaultExport)
 	cli.WritesLastArgument(c, program.Edited)
 	return c
 }
 
 const encryptAfterwards = "leave it out, and encrypt the ZIP file afterwards, for example with age"
 
-func runVaultExport(ctx context.Context, opts *vaultExportOptions, p *holder.Passport) error {
+func runVaultExport(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	if err := opts.session.RefusePassphrase(encryptAfterwards); err != nil {
 		return err
 	}
 
 	showProgress(opts.session, p.Exports)
-	made, err := p.Exports.Export(ctx, opts.file)
+	made, err := p.Exports.Export(ctx, opts.args[0])
 	if made == nil {
 		return err
 	}

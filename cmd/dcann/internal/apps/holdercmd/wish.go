@@ -63,12 +63,7 @@ func runWishAdd(opts *wishAddOptions) error {
 	})
 }
 
-type wishListOptions struct {
-	session *program.Session
-}
-
 func newWishListCommand(s *program.Session) *cobra.Command {
-	opts := &wishListOptions{session: s}
 	return &cobra.Command{
 		Use:         "list",
 		Short:       "list your wishes",
@@ -76,20 +71,20 @@ func newWishListCommand(s *program.Session) *cobra.Command {
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
-			return runWishList(opts)
+			return runWishList(s)
 		},
 	}
 }
 
-func runWishList(opts *wishListOptions) error {
-	if opts.session.Wallet == "" {
+func runWishList(s *program.Session) error {
+	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	all, err := wishes.Read(opts.session.Wallet)
+	all, err := wishes.Read(s.Wallet)
 	if err != nil {
 		return program.ConfigError(err)
 	}
-	return showWishes(opts.session, all, opts.session.Now())
+	return showWishes(s, all, s.Now())
 }
 
 type wishRmOptions struct {
