@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/cause"
@@ -15,7 +16,7 @@ import (
 
 func TestErrorsAndWarningsHaveTheirHintsInEachFormat(t *testing.T) {
 	tag := errtag.New("Try %s")
-	refusal := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", Cause: cause.NoLeader}
+	refusal := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", Cause: cause.NoLeader, RetryAfter: time.Second}
 	err := tag.Of(tag.Of(errtext.Private(refusal, "n1 is down"), "https://u:secret@a.example"), "https://u:secret@a.example")
 	hint := program.Hints(err)[0]
 	if strings.Contains(hint, "secret") || !strings.HasSuffix(hint, "@a.example") {
@@ -30,7 +31,7 @@ func TestErrorsAndWarningsHaveTheirHintsInEachFormat(t *testing.T) {
 		"text": {&program.Session{}, "WARNING: no leader\nhint: " + hint + "\n",
 			"dcann: unavailable: no leader; details: n1 is down\nhint: " + hint + "\n"},
 		"-o json": {&program.Session{Output: "json"}, `{"message":"WARNING: no leader",` + hints + "}",
-			`{"error":{"kind":"unavailable","cause":"no-leader","detail":"no leader; details: n1 is down",` + hints + "}}"},
+			`{"error":{"kind":"unavailable","cause":"no-leader","detail":"no leader; details: n1 is down",` + hints + `,"retryAfter":1}}`},
 		"JSON log": {&program.Session{LogsJSON: true}, `"level":"WARN","msg":"notice",` + hints + `,"message":"WARNING: no leader"}`,
 			`"msg":"exiting",` + hints + `,"kind":"unavailable","cause":"no-leader","error":"no leader; details: n1 is down","exit_code":3}`},
 	} {

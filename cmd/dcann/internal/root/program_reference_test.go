@@ -33,7 +33,7 @@ their environment variables. It also refuses a second value for a flag that take
 | 3 | a registry or another server cannot answer now; trying again is safe |
 
 An error goes to stderr, followed by its advice on ~hint:~ lines. With ~-o json~, it is the object ~error~, which has ~kind~ and ~detail~,
-and may have [~cause~](http.md#causes) and ~hints~.
+and may have [~cause~](http.md#causes), ~hints~ and ~retryAfter~ in seconds. Objects with a ~message~ may come before it.
 `
 
 // commandReference renders docs/reference/cli.md.
