@@ -62,11 +62,10 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		}
 
 		question := wire.Join{Name: p.Name, Address: p.Address, Replica: replica}
-		op = op.long(c)
 		told, stop := context.WithCancel(c.Context())
 		var telling sync.WaitGroup
-		telling.Go(func() { op.tellJoin(told, p.Name) })
-		err = op.Call(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
+		telling.Go(func() { op.tellJoin(c.Context(), told, p.Name) })
+		err = op.long(c).Call(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
 		stop()
 		telling.Wait()
 		if err != nil {
@@ -84,11 +83,12 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 // joinPoll is the pause between two progress reports on a node that joins.
 const joinPoll = 2 * time.Second
 
-// tellJoin reports the progress of a node that joins, until ctx is done.
-func (op *admin) tellJoin(ctx context.Context, name string) {
-	for timeutil.Sleep(ctx, joinPoll) {
+// tellJoin reports the progress of a node that joins, until told is done. It lets a running request finish, because the node
+// would log a cancelled one as an error.
+func (op *admin) tellJoin(ctx, told context.Context, name string) {
+	for timeutil.Sleep(told, joinPoll) {
 		o, err := op.overview(ctx)
-		if err != nil {
+		if err != nil || told.Err() != nil {
 			continue
 		}
 		for _, n := range o.Nodes {
