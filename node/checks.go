@@ -90,7 +90,7 @@ func (n *Node) registryChecks(s *session) readiness.List {
 	return append(zone,
 		readiness.Warn.Check("objection", objections...).WithOwnAlert(),
 		readiness.Warn.Check("self-check", refused).WithOwnAlert(),
-		readiness.Warn.If("no-witness", noWitness, wire.WarningNoWitness).WithOwnAlert(),
+		readiness.Warn.If(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithOwnAlert(),
 		readiness.Warn.Texts("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
 }
 

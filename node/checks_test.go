@@ -73,3 +73,16 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		}
 	}
 }
+
+// dcann cluster status --check excuses the lack of witnesses, so the node must say which warning that is.
+func TestStatusNamesTheWarningOfNoWitness(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, func(*Config) {})
+	w := httptest.NewRecorder()
+	n.adminServer().Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, wire.PathCluster, nil))
+
+	var o wire.Overview
+	if err := wire.Decode(w.Body.Bytes(), &o); err != nil || o.NoWitness == "" || !slices.Contains(o.Warnings, o.NoWitness) {
+		t.Errorf("got %q, %v: expected one of the warnings %q", o.NoWitness, err, o.Warnings)
+	}
+}

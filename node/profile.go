@@ -121,15 +121,17 @@ func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	}
 
 	byMistakes := map[string][]string{}
+	listsNonVoter := map[string]bool{}
 	for _, member := range o.Nodes {
-		if mistakes := listMistakes(profiles[member.Name].Listed, o.Nodes); mistakes != "" {
+		if mistakes, nonVoter := listMistakes(profiles[member.Name].Listed, o.Nodes); mistakes != "" {
 			byMistakes[mistakes] = append(byMistakes[mistakes], member.Name)
+			listsNonVoter[mistakes] = nonVoter
 		}
 	}
 
 	for _, mistakes := range slices.Sorted(maps.Keys(byMistakes)) {
 		rejoin := ""
-		if strings.Contains(mistakes, isNoVoter) {
+		if listsNonVoter[mistakes] {
 			rejoin = ". To bring a removed voter back instead, start it and run dcann cluster join"
 		}
 		o.Warnings = append(o.Warnings, fmt.Sprintf("the voter list in the node setting is out of date on %s: %s. "+
@@ -138,13 +140,11 @@ func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	}
 }
 
-const isNoVoter = " is not a voter"
-
 // listMistakes says how a list differs from the voters among members, or returns "". The list may have a member that is
 // joining, as after the loss of its disk.
-func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) string {
+func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string, listsNonVoter bool) {
 	if len(listed) == 0 {
-		return "" // the node runs alone, or its list is not known
+		return "", false // the node runs alone, or its list is not known
 	}
 
 	unmatched := map[string]string{}
@@ -168,14 +168,14 @@ func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) string {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(unmatched)) {
-		mistakes = append(mistakes, name+isNoVoter)
+		mistakes = append(mistakes, name+" is not a voter")
 	}
 
 	// A machine that is rebuilt from such settings has no founding marker, and no peer to ask.
 	if len(listed) == 1 && len(members) > 1 && len(mistakes) > 0 {
 		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could bootstrap a second registry on a new machine")
 	}
-	return strings.Join(mistakes, "; ")
+	return strings.Join(mistakes, "; "), len(unmatched) > 0
 }
 
 // addDifferences names each setting in which the voters differ, with their values.

@@ -36,8 +36,8 @@ func TestProfileListMistakes(t *testing.T) {
 			listed = append(listed, peerrpc.Peer{Name: name, Address: address})
 		}
 
-		if got := listMistakes(listed, members); got != want {
-			t.Errorf("%s: got %q, want %q", list, got, want)
+		if got, nonVoter := listMistakes(listed, members); got != want || nonVoter != strings.Contains(want, "not a voter") {
+			t.Errorf("%s: got %q, %t, want %q", list, got, nonVoter, want)
 		}
 	}
 }

@@ -158,7 +158,9 @@ const outsideRetry = 10 * time.Second
 
 // addLogStatus adds the registry's warnings and the silent witnesses to the leader's overview.
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
-	o.Warnings = append(o.Warnings, n.registryChecks(s).ForOperator(readiness.Warn)...)
+	checks := n.registryChecks(s)
+	o.Warnings = append(o.Warnings, checks.ForOperator(readiness.Warn)...)
+	o.NoWitness = readiness.TextOf(checks.Findings(), wire.CheckNoWitness)
 
 	switch {
 	case s.store.Log().Published() != nil:

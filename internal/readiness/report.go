@@ -59,6 +59,16 @@ func (l List) Findings() (all []Finding) {
 	return all
 }
 
+// TextOf returns the text of the first finding of the named check, or "".
+func TextOf(findings []Finding, check string) string {
+	for _, f := range findings {
+		if f.Check == check {
+			return f.Text
+		}
+	}
+	return ""
+}
+
 // Report returns all that /readyz can say about a server with these checks.
 func (l List) Report(server Server) Report {
 	r := Report{Ready: l.Err() == nil, Checks: l.Findings(), Server: server}

@@ -4,6 +4,7 @@ package peerrpc
 // place that reads the words of a node. Delete it when no upgrade from 0.20.0 is supported.
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/dcann/dcann/internal/cause"
@@ -12,6 +13,10 @@ import (
 
 // ShuttingDown is the sentence by which a node of 0.20.0 announces its planned stop, and recognises that of another node.
 const ShuttingDown = "the node is shutting down: ask another"
+
+// NoWitnessWarning returns the warning by which a node says that its registry has no witnesses. named is the warning that the
+// node has named as such. A node of 0.20.0 names none.
+func NoWitnessWarning(named string) string { return cmp.Or(named, "no witness is configured") }
 
 // previousCauses are the words of 0.20.0 in an error of kind Unavailable. The first match decides.
 var previousCauses = []struct {

@@ -79,6 +79,9 @@ type Overview struct {
 	Warnings        []string `json:"warnings,omitempty"`
 	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
 
+	// NoWitness repeats the warning that the registry runs without witnesses, if Warnings has it.
+	NoWitness string `json:"noWitness,omitempty"`
+
 	// Notes are findings that may be intentional, or that are harmless by themselves.
 	Notes []string `json:"notes,omitempty"`
 
@@ -99,6 +102,9 @@ type Overview struct {
 
 // WarningNoWitness appears in Overview.Warnings if a registry runs without witnesses. That is a valid choice, not a fault.
 const WarningNoWitness = "no witness is configured"
+
+// CheckNoWitness is the name of the check in /readyz that gives WarningNoWitness.
+const CheckNoWitness = "no-witness"
 
 // Survival says whether clients could still write and get proofs after the loss of any one machine.
 type Survival struct {

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -105,7 +106,7 @@ func checkOverview(o wire.Overview) error {
 		}
 	}
 	for _, warning := range o.Warnings {
-		if warning != wire.WarningNoWitness {
+		if warning != peerrpc.NoWitnessWarning(o.NoWitness) {
 			findings = append(findings, warning)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -34,9 +35,10 @@ func nodeWarnings(ctx context.Context, endpoints []string, transport http.RoundT
 	work.Wait()
 
 	for _, report := range reports {
+		noWitness := peerrpc.NoWitnessWarning(readiness.TextOf(report.Checks, wire.CheckNoWitness))
 		for _, warning := range report.Warnings {
 			warning = fmt.Sprintf("%.1000s", warning)
-			if warning != wire.WarningNoWitness && !slices.Contains(all, warning) {
+			if warning != noWitness && !slices.Contains(all, warning) {
 				all = append(all, warning)
 			}
 		}
