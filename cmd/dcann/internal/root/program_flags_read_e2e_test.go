@@ -215,7 +215,8 @@ var seesSession = regexp.MustCompile(`/dcann/(cmd/dcann|internal/backups|node/re
 // loadCallGraph type-checks those packages from source.
 func loadCallGraph(t *testing.T) callGraph {
 	t.Helper()
-	listed, err := proc.Check(t.Context(), exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Export", "."))
+	list := exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Imports,Export", ".")
+	listed, err := proc.Check(t.Context(), list)
 	if err != nil {
 		t.Fatal("go list: ", err)
 	}
@@ -228,13 +229,16 @@ func loadCallGraph(t *testing.T) callGraph {
 	for packages := json.NewDecoder(strings.NewReader(listed)); packages.More(); { // each follows its imports
 		var p struct {
 			ImportPath, Dir, Export string
-			GoFiles                 []string
+			GoFiles, Imports        []string
 		}
 		if err := packages.Decode(&p); err != nil {
 			t.Fatal(err)
 		}
 		exports[p.ImportPath] = p.Export
-		if !seesSession.MatchString(p.ImportPath) {
+
+		// Export data would bring a second copy of the types of a package that was checked from source.
+		importsSource := slices.ContainsFunc(p.Imports, func(path string) bool { return imports.checked[path] != nil })
+		if !seesSession.MatchString(p.ImportPath) && !importsSource {
 			continue
 		}
 
@@ -251,6 +255,9 @@ func loadCallGraph(t *testing.T) callGraph {
 		imports.checked[p.ImportPath], err = (&types.Config{Importer: imports}).Check(p.ImportPath, positions, files, info)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if !seesSession.MatchString(p.ImportPath) {
+			continue
 		}
 		for _, file := range files {
 			g.addFile(file, info, positions)
