@@ -34,6 +34,14 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
+// neverRead has the flags that the walk finds only in branches for other kinds of server, or for dcann config check. Its keys are
+// the names of commands.
+var neverRead = map[string][]string{
+	"dcann serve":        {"ca", "insecure", "proxy-all", "proxy-by-name"},
+	"dcann country pack": {"ca", "insecure", "proxy-all", "proxy-by-name", "timeout"},
+	"systemd-unit":       {"passphrase-file", "retry", "timeout"},
+}
+
 // TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds
 // a static call graph, walks it from each command, and compares the result with cli/help/flags.txt. A command that
 // declares that it asks must reach a prompt.
@@ -73,7 +81,8 @@ func TestGlobalFlags(t *testing.T) {
 		if cli.MayAsk(c) && !slices.Contains(flags, "yes") {
 			t.Errorf("%s declares that it asks, but its code reaches no prompt: call cli.ConfirmLoss", c.CommandPath())
 		}
-		flags = slices.DeleteFunc(flags, func(flag string) bool { return flag == "yes" })
+		omitted := slices.Concat([]string{"yes"}, neverRead[c.CommandPath()], neverRead[c.Name()])
+		flags = slices.DeleteFunc(flags, func(flag string) bool { return slices.Contains(omitted, flag) })
 		want += fmt.Sprintf("%s: %s\n", c.CommandPath(), strings.Join(flags, " "))
 	}
 	checkGenerated(t, "../cli/help/flags.txt", want)
