@@ -20,7 +20,8 @@ type refusing struct {
 
 func (g *refusing) RoundTrip(r *http.Request) (*http.Response, error) {
 	status, reason, why := http.StatusNotFound, vault.NotFound, cause.Cause("")
-	if g.tries++; g.tries == 1 {
+	g.tries++
+	if g.tries == 1 {
 		status, reason, why = http.StatusServiceUnavailable, vault.Unavailable, g.cause
 	}
 
@@ -55,7 +56,8 @@ func TestRepeatedWriteKeepsUnknownOutcome(t *testing.T) {
 			}
 
 			if got := cause.Of(vault.Refusal(answer)); got != c.want || gate.tries != 2 {
-				t.Errorf("%s after the cause %q: got %q after %d tries, want %q", c.method, string(c.first), string(got), gate.tries, string(c.want))
+				t.Errorf("%s after the cause %q: got %q after %d tries, want %q",
+					c.method, string(c.first), string(got), gate.tries, string(c.want))
 			}
 		})
 	}

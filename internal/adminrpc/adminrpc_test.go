@@ -60,7 +60,7 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 		"server is unsure":      {handler: unsure, method: "POST", unknown: true},
 		"connection is lost":    {handler: hangsUp, method: "POST", unknown: true},
 		"timeout":               {handler: silent, method: "POST", unknown: true},
-		"redirect":              {handler: http.RedirectHandler("/other", 307), method: "POST", unknown: true},
+		"redirect":              {handler: http.RedirectHandler("/other", http.StatusTemporaryRedirect), method: "POST", unknown: true},
 		"page in gate's place":  {handler: page, method: "POST", gate: true, unknown: true},
 		"read loses connection": {handler: hangsUp, method: "GET", repeated: true},
 	} {
