@@ -1,6 +1,7 @@
 package zonecmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -10,7 +11,6 @@ import (
 	"sync"
 
 	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -35,7 +35,7 @@ func nodeWarnings(ctx context.Context, endpoints []string, transport http.RoundT
 	work.Wait()
 
 	for _, report := range reports {
-		noWitness := peerrpc.NoWitnessWarning(readiness.TextOf(report.Checks, wire.CheckNoWitness))
+		noWitness := cmp.Or(readiness.TextOf(report.Checks, wire.CheckNoWitness), wire.WarningNoWitness) // 0.20.0 names no check
 		for _, warning := range report.Warnings {
 			warning = fmt.Sprintf("%.1000s", warning)
 			if warning != noWitness && !slices.Contains(all, warning) {
