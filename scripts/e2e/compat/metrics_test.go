@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	metricName  = regexp.MustCompile(`"(dcann_[a-z0-9_]+)"`)
+	metricName  = regexp.MustCompile(`"(dcann_[a-z0-9_]*[a-z0-9])"`) // not a prefix, to which the code adds a name
 	metricType  = regexp.MustCompile(`(?m)^# TYPE (dcann_\S+) (\S+)$`)
 	metricValue = regexp.MustCompile(`(?m)^(dcann_\w+)\{(.*)\} `)
 	metricLabel = regexp.MustCompile(`(\w+)="`)
