@@ -100,9 +100,3 @@ func Hints(err error) (hints []string) {
 	}
 	return hints
 }
-
-// UsageError marks a mistake in the options or the settings that a user has given.
-type UsageError struct{ Err error }
-
-func (e UsageError) Error() string { return e.Err.Error() }
-func (e UsageError) Unwrap() error { return e.Err }

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/names"
@@ -161,7 +162,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 // lines returns Details as text.
 func (p *Application) lines() (lines []string) {
 	for _, d := range p.Details() {
-		lines = append(lines, line(d.Name, d.Value+render.After("  <- ", d.Change)))
+		lines = append(lines, line(d.Name, d.Value+text.After("  <- ", d.Change)))
 	}
 	return lines
 }
@@ -195,7 +196,7 @@ func (p *Application) Summary() string {
 
 // Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.
 func (p *Application) Describe(epoch uint64) []string {
-	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, render.After(": ", p.Accreditation.Reason))}
+	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.After(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
 	if p.handedIn {
 		lines = append(lines, describeHandedIn(p.Head))

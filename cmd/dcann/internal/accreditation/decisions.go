@@ -11,8 +11,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/decline"
 	"github.com/dcann/dcann/registry/jws"
@@ -183,7 +184,7 @@ func ParseFile(name string, text []byte) (*File, error) {
 		f, err = NewFile(f.Policy, f.Decisions)
 	}
 	if err != nil {
-		return nil, program.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
+		return nil, errtag.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
 	}
 	return f, nil
 }
@@ -263,9 +264,9 @@ func (f *File) Describe() []string {
 	}
 
 	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
-		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
+		text.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
 	if suspended > 0 {
-		total += "; " + render.Counted(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
+		total += "; " + text.Counted(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
 	}
 	return slices.Concat(left, signed, []string{total})
 }
@@ -301,7 +302,7 @@ func (d Decision) warnings() []string {
 // time instead.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
-		return program.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
+		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)
 	}
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
 )
@@ -71,7 +71,7 @@ func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck 
 		}
 	default:
 		c.Detail += fmt.Sprintf("the file does not list %s: it has %s", id,
-			render.Counted(len(f.listed), "other identifier", "other identifiers"))
+			text.Counted(len(f.listed), "other identifier", "other identifiers"))
 		if f.wrong > 0 {
 			c.Detail += fmt.Sprintf(", and line %d is not one identifier alone", f.wrong)
 		}

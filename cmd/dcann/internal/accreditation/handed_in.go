@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -45,7 +46,7 @@ func ReadUpdate(path string) (update *registry.Operation, found bool, _ error) {
 		return nil, true, err
 	}
 	if update.Act != registry.Update || update.Record.Kind != registry.Organisation {
-		return nil, true, program.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
+		return nil, true, errtag.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
 	}
 	return update, true, nil
 }

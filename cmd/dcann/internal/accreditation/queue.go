@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
@@ -192,7 +192,7 @@ func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) [
 
 	out := table.NewWriter(w, "", []string{"since", "waits", "id", "name", "lei", "jurisdiction", "roles", "domain", "domain_check",
 		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, added)
-	out.Escape = func(cell string) string { return program.Visible(strings.ReplaceAll(cell, "\n", " ")) }
+	out.Escape = func(cell string) string { return text.Visible(strings.ReplaceAll(cell, "\n", " ")) }
 	if err := out.WriteHeader(); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -57,7 +58,7 @@ func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
 		status, err := registry.ParseStatus([]byte(d.Status))
 		signed := err == nil && status.Sub == f.heads[i].ID && status.Head == f.heads[i].Name
 		if !signed || status.Status != d.statement(f.heads[i], status.Iat).Status {
-			return nil, program.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
+			return nil, errtag.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
 		}
 		statuses[i] = status
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // Group makes a command that only holds other commands. Called alone, it shows its help.
@@ -32,9 +32,9 @@ func Exactly(names ...string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) != len(names) {
 			if len(names) == 0 {
-				return program.Usagef("%s takes no arguments, got %d%s", c.CommandPath(), len(args), suggestForArgument(c, args[0]))
+				return errtag.Usagef("%s takes no arguments, got %d%s", c.CommandPath(), len(args), suggestForArgument(c, args[0]))
 			}
-			return program.Usagef("%s expects %s, got %d arguments: see %s --help", c.CommandPath(), strings.Join(names, " "), len(args), c.CommandPath())
+			return errtag.Usagef("%s expects %s, got %d arguments: see %s --help", c.CommandPath(), strings.Join(names, " "), len(args), c.CommandPath())
 		}
 		return nil
 	}
@@ -46,7 +46,7 @@ func Required(c *cobra.Command, names ...string) {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		for _, name := range names {
 			if !c.Flags().Changed(name) {
-				return program.Usagef("%s needs --%s: see %s --help", c.CommandPath(), name, c.CommandPath())
+				return errtag.Usagef("%s needs --%s: see %s --help", c.CommandPath(), name, c.CommandPath())
 			}
 		}
 		return run(c, args)

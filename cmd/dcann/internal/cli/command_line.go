@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 )
@@ -41,7 +42,7 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 
 	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // a list does not show that one of its values was empty
 		if value == "" && neverEmpty.MatchString(f.Name) {
-			return program.Usagef("--%s is empty: check for an unset shell variable", f.Name)
+			return errtag.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
@@ -28,7 +29,7 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	case p.Session.Yes:
 		return true, nil
 	case !p.Asks():
-		return false, program.Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
+		return false, errtag.Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
 	return p.Session.Ask(ctx, question)
 }
@@ -46,7 +47,7 @@ func (p *Prompt) Require(ctx context.Context, lines []string, question string) e
 // which says that nothing was done, or signed. After a no, the error is walletdir.ErrDeclined.
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	if !p.Attended() {
-		return program.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+
+		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+
 			"to confirm it, add --yes", done)
 	}
 	return p.Agree(ctx)
@@ -60,7 +61,7 @@ func (p *Prompt) Agree(ctx context.Context) error {
 	yes, err := p.Session.Ask(ctx, "Do you want that?")
 	switch {
 	case errors.Is(err, context.Canceled):
-		return program.Usagef("no answer was typed at the prompt, so nothing was done")
+		return errtag.Usagef("no answer was typed at the prompt, so nothing was done")
 	case err == nil && !yes:
 		return walletdir.ErrDeclined
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/shape"
 )
@@ -22,7 +22,7 @@ func ShapeNames() (names []string) {
 func ParseShape(typed string) (shape.Shape, error) {
 	name, err := input.OneOf(typed, ShapeNames()...)
 	if err != nil {
-		return shape.Shape{}, program.Usagef("shape %.40q: %v", typed, err)
+		return shape.Shape{}, errtag.Usagef("shape %.40q: %v", typed, err)
 	}
 	s, _ := shape.Find(name)
 	return s, nil
@@ -71,7 +71,7 @@ func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 	}
 
 	if f.since != "" && !dated {
-		return nil, nil, "", program.Usagef("--since needs --shape with a record type that has dates, such as purchase")
+		return nil, nil, "", errtag.Usagef("--since needs --shape with a record type that has dates, such as purchase")
 	}
 	return names, classes, string(f.since), nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -28,9 +29,9 @@ func checkOutput(s *program.Session, c *cobra.Command) error {
 	case s.Output == "text", s.Output == "json", s.Output == "csv" && csv:
 		return nil
 	case csv:
-		return program.Usagef("--output %q: expected text, json or csv", s.Output)
+		return errtag.Usagef("--output %q: expected text, json or csv", s.Output)
 	}
-	return program.Usagef("--output %q: expected text or json", s.Output)
+	return errtag.Usagef("--output %q: expected text or json", s.Output)
 }
 
 const (
@@ -83,14 +84,14 @@ func Begin(s *program.Session, c *cobra.Command) error {
 		return err
 	}
 	if s.Insecure && s.CA != "" {
-		return program.Usagef("--ca is %q, but --insecure skips certificate checks: leave one of them out, "+
+		return errtag.Usagef("--ca is %q, but --insecure skips certificate checks: leave one of them out, "+
 			"or unset DCANN_CA or DCANN_INSECURE", s.CA)
 	}
 	if s.ProofWait < 0 {
-		return program.Usagef("--proof-wait is %v: expected 0 or more", s.ProofWait)
+		return errtag.Usagef("--proof-wait is %v: expected 0 or more", s.ProofWait)
 	}
 	if s.Timeout < 0 || s.Retry < 0 {
-		return program.Usagef("--timeout is %v, --retry is %v: neither may be negative", s.Timeout, s.Retry)
+		return errtag.Usagef("--timeout is %v, --retry is %v: neither may be negative", s.Timeout, s.Retry)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 // noCommand is the error for words whose first is no command of the group c.
 func noCommand(c *cobra.Command, words []string) error {
 	suggestion := cmp.Or(suggestConfig(c, words[0]), NearCommand(c, words))
-	return program.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], suggestion)
+	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], suggestion)
 }
 
 // suggestConfig returns the end of a message for an argument that looks like the file of c's flag --config, or else "".
@@ -161,14 +161,14 @@ func FlagError(c *cobra.Command, err error) error {
 	}
 
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
-		return seeHelp.Of(program.Usagef("--%s %q: %v", wrong.GetFlag().Name, wrong.GetValue(), wrong.Unwrap()), c.CommandPath())
+		return seeHelp.Of(errtag.Usagef("--%s %q: %v", wrong.GetFlag().Name, wrong.GetValue(), wrong.Unwrap()), c.CommandPath())
 	}
 
 	hint := ""
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
 		hint = nearFlag(c, unknown.GetSpecifiedName())
 	}
-	return program.Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
+	return errtag.Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
 }
 
 // operatorFlags has our flags for those of etcdctl, consul and our other commands. The first that a command has is suggested.
@@ -207,7 +207,7 @@ func WrongDashes(c *cobra.Command, args []string) error {
 		if dashes := typed[:len(typed)-len(name)]; arg == "--" {
 			break
 		} else if dashes != "" && dashes != "--" && c.Flags().Lookup(name) != nil {
-			return program.Usagef("%s is not a flag: did you mean --%s, with two hyphens?", typed, name)
+			return errtag.Usagef("%s is not a flag: did you mean --%s, with two hyphens?", typed, name)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // TargetArgument is the annotation of a command whose last argument is an output path. Its value is a program.Target.
@@ -25,17 +26,17 @@ func CheckTargets(s *program.Session, c *cobra.Command, args []string) (err erro
 	if t := c.Annotations[TargetArgument]; t != "" {
 		last := len(args) - 1
 		if args[last] == "" {
-			return program.Usagef("the name of the file is empty: check for an unset shell variable")
+			return errtag.Usagef("the name of the file is empty: check for an unset shell variable")
 		}
 		if err := s.AddTarget(program.Target(t), args[last], args[:last]); err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 	}
 
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if t := program.TargetOf(f); t != "" && err == nil {
 			if refusal := s.AddTarget(t, f.Value.String(), args); refusal != nil {
-				err = program.Usagef("--%s: %w", f.Name, refusal)
+				err = errtag.Usagef("--%s: %w", f.Name, refusal)
 			}
 		}
 	})

@@ -5,10 +5,11 @@ import (
 	"io/fs"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // ErrNoTrust says that a command has no trust file.
-var ErrNoTrust = program.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
+var ErrNoTrust = errtag.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
 	"With a root zone, dcann zone trust COUNTRY prints it. " +
 	"For a trial, dcann trust > trust.txt fetches it from the registry, unverified")
 

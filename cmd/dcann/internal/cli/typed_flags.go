@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // harmless are the global flags that every command accepts. The first two only bound a wait, and -o also formats errors.
@@ -24,12 +25,12 @@ func CheckFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error
 	return eachTyped(s, c, func(f *pflag.Flag, value string) error {
 		isGlobal := c.Root().PersistentFlags().Lookup(f.Name) == f
 		if isGlobal && read.Lookup(f.Name) == nil && !slices.Contains(harmless, f.Name) {
-			return program.Usagef("%s does not use --%s: leave it out. To set it for all commands that do, use %s",
+			return errtag.Usagef("%s does not use --%s: leave it out. To set it for all commands that do, use %s",
 				c.CommandPath(), f.Name, program.Variable(f.Name))
 		}
 
 		if first, repeated := earlier[f.Name]; repeated && first != value && takesOneValue(f) && !lastWins(c, f.Name) {
-			return program.Usagef("--%s is given twice with different values, but takes only one: "+
+			return errtag.Usagef("--%s is given twice with different values, but takes only one: "+
 				"leave one out, or run the command once for each", f.Name)
 		}
 		earlier[f.Name] = value

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -20,7 +20,7 @@ func Absolute(path string) string {
 
 var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), string(grant.LinkBroadband), string(grant.LinkBank)}
 
-var ErrNoWallet = program.Usagef("there is no wallet directory: name one with --wallet")
+var ErrNoWallet = errtag.Usagef("there is no wallet directory: name one with --wallet")
 
 // Expand puts base before the terms that are not full addresses, because flags may leave it out.
 func Expand(base string, terms []string) []string {

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // Interactive reports whether standard input is a terminal, where a person can be asked.
@@ -44,9 +46,9 @@ func (s *Session) Ask(ctx context.Context, question string) (yes bool, err error
 	}
 
 	for {
-		fmt.Fprintf(s.Stderr, "%s [yes/no] ", Visible(question))
+		fmt.Fprintf(s.Stderr, "%s [yes/no] ", text.Visible(question))
 		if more, err := unlessDone(ctx, func() (bool, error) { return s.answers.Scan(), nil }); !more {
-			return false, cmp.Or(err, Usagef("no answer was typed at the prompt"))
+			return false, cmp.Or(err, errtag.Usagef("no answer was typed at the prompt"))
 		}
 		switch strings.ToLower(strings.TrimSpace(s.answers.Text())) {
 		case "y", "yes":

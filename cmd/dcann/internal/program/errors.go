@@ -2,12 +2,10 @@ package program
 
 import (
 	"errors"
-	"fmt"
 	"syscall"
 
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -18,20 +16,6 @@ const (
 	ExitUsage       = 2 // the command line or the configuration is wrong; nothing was done
 	ExitUnavailable = 3 // a registry or a vault cannot be reached or cannot answer now; it is safe to try again
 )
-
-// UsageError is a mistake on the command line or in the configuration.
-type UsageError = errtag.UsageError
-
-// Usage makes err a usage error, unless it is the outage of a key's signer.
-func Usage(err error) error {
-	if errors.Is(err, jws.ErrExternalSigner) {
-		return err
-	}
-	return UsageError{Err: err}
-}
-
-// Usagef returns a usage error with this text.
-func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }
 
 // limitedLookup marks the error of a lookup that a rate limit has refused.
 var limitedLookup = errtag.New("It is safe to repeat the command later.")
@@ -47,7 +31,7 @@ func LookupError(err error) error {
 
 // ExitCode returns the exit code of a command that ended with err.
 func ExitCode(err error) int {
-	var usage UsageError
+	var usage errtag.UsageError
 	switch {
 	case err == nil:
 		return ExitOK
@@ -65,7 +49,7 @@ func ExitCode(err error) int {
 func ConfigError(err error) error {
 	switch {
 	case errors.Is(err, registry.Invalid):
-		return Usage(err)
+		return errtag.Usage(err)
 	case errors.Is(err, syscall.ENOSPC) && !errors.Is(err, registry.Unavailable):
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}

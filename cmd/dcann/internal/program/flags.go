@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // VariablePrefix begins the name of every environment variable that dcann reads for a flag.
@@ -37,7 +39,7 @@ func (s *Session) FromEnv(f *pflag.Flag) error {
 	for _, name := range VariablesOf(f) {
 		if value, ok := s.Env[name]; ok && !f.Changed {
 			if err := Set(f, value); err != nil {
-				return Usagef("%s=%q: %v", name, value, err)
+				return errtag.Usagef("%s=%q: %v", name, value, err)
 			}
 			f.Changed = true
 		}

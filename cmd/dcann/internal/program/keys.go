@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
@@ -35,9 +36,9 @@ func (ring *Keyring) Key(name string) (Signer, error) {
 	file, kept := ring.KeyPath(name)
 	key, err := ring.ReadKey(file)
 	if err != nil && !exists(file) {
-		return Signer{}, Usagef("%w%s", err, ring.nearKey(name))
+		return Signer{}, errtag.Usagef("%w%s", err, ring.nearKey(name))
 	} else if err != nil {
-		return Signer{}, Usage(err)
+		return Signer{}, errtag.Usage(err)
 	}
 	return Signer{key, file, kept}, nil
 }
@@ -70,7 +71,7 @@ func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer
 	case errors.Is(err, fs.ErrNotExist) && !exists(file):
 		return ring.typedKey(arg)
 	case err != nil:
-		return "", nil, Usage(err)
+		return "", nil, errtag.Usage(err)
 	case k.Private != nil:
 		private = &Signer{*k.Private, file, kept}
 	}
@@ -92,9 +93,9 @@ func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 	text := input.Token(arg)
 	looksLikeKey := len(text) > 40 && text[0] == 'z' && !strings.ContainsAny(text, "/.")
 	if looksLikeKey {
-		return "", nil, Usagef("key %q is mistyped: %v", arg, err)
+		return "", nil, errtag.Usagef("key %q is mistyped: %v", arg, err)
 	}
-	return "", nil, Usagef("key %q: expected a key file, or a Multikey (z6Mk… or zDn…), or the name of a key in your "+
+	return "", nil, errtag.Usagef("key %q: expected a key file, or a Multikey (z6Mk… or zDn…), or the name of a key in your "+
 		"wallet directory%s", arg, ring.nearKey(arg))
 }
 

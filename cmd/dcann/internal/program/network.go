@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/retrywindow"
@@ -90,7 +91,7 @@ func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client,
 
 	c, err := client.New(base, o)
 	if err != nil {
-		return nil, Usage(fmt.Errorf("%s: %w", flag, err))
+		return nil, errtag.Usage(fmt.Errorf("%s: %w", flag, err))
 	}
 	return c, nil
 }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // outcome is what a run learns on its way about whether the whole job is done.
@@ -40,7 +42,7 @@ func (s *Session) RefusePassphrase(advice string, laterKeys ...string) error {
 
 // EncryptsNothing returns the refusal of --passphrase-file by a command that writes secrets.
 func EncryptsNothing(c Command, advice string) error {
-	return Usagef("--passphrase-file does not encrypt what %s writes: %s", c.CommandPath(), advice)
+	return errtag.Usagef("--passphrase-file does not encrypt what %s writes: %s", c.CommandPath(), advice)
 }
 
 // notePassphraseUsed notes that the passphrase has been asked for, to open or to seal something.

@@ -13,8 +13,10 @@ import (
 	"golang.org/x/term"
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // PassphraseVariable holds the passphrase of sealed keys. No flag does: other users can see a command line.
@@ -114,7 +116,7 @@ func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, er
 		err = errors.New("the key is sealed already (encrypted): to change its passphrase, give --new-passphrase-file")
 	}
 	if err != nil {
-		return "", Usage(err)
+		return "", errtag.Usage(err)
 	}
 	return passphrase, nil
 }
@@ -164,7 +166,7 @@ func (ring *Keyring) askSecret(prompt string) (string, error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	fmt.Fprintf(ring.session.Stderr, "%s: ", Visible(prompt))
+	fmt.Fprintf(ring.session.Stderr, "%s: ", text.Visible(prompt))
 	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
 	fmt.Fprintln(ring.session.Stderr)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
@@ -32,7 +33,7 @@ func ReadStatement(path string) ([]byte, error) { return usage(input.Statement(p
 
 func usage(text []byte, err error) ([]byte, error) {
 	if err != nil {
-		return nil, Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	return text, nil
 }
@@ -41,19 +42,19 @@ func usage(text []byte, err error) ([]byte, error) {
 func (s *Session) ReadWritten(path string, limit int, v any) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
-		return Usage(err)
+		return errtag.Usage(err)
 	}
 	defer f.Close()
 
 	saved := input.NewReader(f)
 	text, err := saved.ReadAll(path, limit)
 	if err != nil {
-		return Usage(err)
+		return errtag.Usage(err)
 	}
 	s.WarnOfGuess(saved, path)
 
 	if err := input.Unmarshal(text, v); err != nil {
-		return Usagef("%s: %w", path, err)
+		return errtag.Usagef("%s: %w", path, err)
 	}
 	return nil
 }
@@ -69,7 +70,7 @@ func (s *Session) WarnOfGuess(saved *input.Reader, path string) {
 func ReadAtMost(path string, limit int) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
-		return nil, Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	defer f.Close()
 	return ReadLimited(f, path, limit)
@@ -82,7 +83,7 @@ func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
 		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
 	}
 	if err != nil {
-		return nil, Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	return text, nil
 }
@@ -98,7 +99,7 @@ func (s *Session) ReadBundleOrGrant(ctx context.Context, path string) ([]byte, e
 	if path != "-" {
 		f, err := hostfs.Open(path)
 		if err != nil {
-			return nil, Usage(err)
+			return nil, errtag.Usage(err)
 		}
 		defer f.Close()
 		source = f
@@ -146,7 +147,7 @@ func ParseSigned(file string, text []byte) (*registry.Operation, error) {
 			Operation string `json:"operation"`
 		}
 		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
-			return nil, Usagef("%s is not signed: first sign it with dcann sign", file)
+			return nil, errtag.Usagef("%s is not signed: first sign it with dcann sign", file)
 		}
 		text = []byte(signed.Operation)
 	}
@@ -154,7 +155,7 @@ func ParseSigned(file string, text []byte) (*registry.Operation, error) {
 	compact := strings.Join(strings.Fields(string(text)), "")
 	op, err := registry.ParseOperation(jws.Normalize([]byte(compact)))
 	if err != nil {
-		return nil, Usagef("%s is not a complete operation from dcann sign: %w", file, err)
+		return nil, errtag.Usagef("%s is not a complete operation from dcann sign: %w", file, err)
 	}
 	return op, nil
 }
@@ -162,7 +163,7 @@ func ParseSigned(file string, text []byte) (*registry.Operation, error) {
 // ExpectKind returns a usage error if the record is of another kind.
 func ExpectKind(history *registry.Replay, kind registry.RecordKind) error {
 	if l := history.Lineage(); l.Kind != kind {
-		return Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
+		return errtag.Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
 	}
 	return nil
 }

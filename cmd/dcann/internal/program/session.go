@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -106,7 +107,7 @@ func (s *Session) Typed(flag string) (typed bool) {
 func (s *Session) RefuseTyped(when string, flags ...string) error {
 	for _, flag := range flags {
 		if s.Typed(flag) {
-			return Usagef("--%s has no effect %s: leave it out", flag, when)
+			return errtag.Usagef("--%s has no effect %s: leave it out", flag, when)
 		}
 	}
 	return nil
@@ -119,7 +120,7 @@ func (s *Session) Clock() int64 { return s.Now().Unix() }
 func ParseID(arg string) (registry.ID, error) {
 	id, err := input.ID(arg)
 	if err != nil {
-		return "", Usage(err)
+		return "", errtag.Usage(err)
 	}
 	return id, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
 )
@@ -199,7 +200,7 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
 	if err := t.Check(path); err != nil { // again, since time has passed
-		return Usage(err)
+		return errtag.Usage(err)
 	}
 
 	info, absent := os.Lstat(path)

@@ -6,54 +6,18 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"strings"
 	"text/tabwriter"
-	"unicode/utf8"
 
 	"golang.org/x/term"
+
+	"github.com/dcann/dcann/internal/text"
 )
-
-// Visible escapes everything in s that a terminal would act on instead of showing it: control characters,
-// line ends, and marks that change the direction of text. Otherwise a registry, or the author of a record,
-// could move the cursor, forge a line, or make one identifier look like another.
-func Visible(s string) string {
-	at := strings.IndexFunc(s, func(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError })
-	if at < 0 {
-		return s
-	}
-
-	var b strings.Builder
-	b.WriteString(s[:at])
-	for rest := s[at:]; rest != ""; {
-		r, n := utf8.DecodeRuneInString(rest)
-		switch {
-		case r == utf8.RuneError && n == 1:
-			fmt.Fprintf(&b, `\x%02x`, rest[0])
-		case strconv.IsPrint(r):
-			b.WriteString(rest[:n])
-		default:
-			quoted := strconv.QuoteRuneToASCII(r)
-			b.WriteString(quoted[1 : len(quoted)-1])
-		}
-		rest = rest[n:]
-	}
-	return b.String()
-}
-
-// VisibleLines applies Visible to each line of a text that dcann wrote itself.
-func VisibleLines(text string) string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		lines[i] = Visible(line)
-	}
-	return strings.Join(lines, "\n")
-}
 
 // PrintLine writes one line of text, escaped by Visible. Text output that may contain data from a registry
 // must go through PrintLine or Visible.
 func PrintLine(w io.Writer, format string, args ...any) error {
-	_, err := io.WriteString(w, Visible(fmt.Sprintf(format, args...))+"\n")
+	_, err := io.WriteString(w, text.Visible(fmt.Sprintf(format, args...))+"\n")
 	return err
 }
 
@@ -79,7 +43,7 @@ func printRows(table *tabwriter.Writer, rows [][]string) {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cells[i] = Visible(cell)
+			cells[i] = text.Visible(cell)
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t"))
 	}
@@ -105,7 +69,7 @@ func (s *Session) PrintContent(content io.Reader) error {
 		case r == '\n' || r == '\t':
 			out.WriteRune(r)
 		case r != '\r':
-			out.WriteString(Visible(string(r)))
+			out.WriteString(text.Visible(string(r)))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
 )
@@ -57,11 +58,11 @@ func loadTLS(ca string, insecure bool) (*tls.Config, error) {
 
 	text, err := pemfile.Read(ca)
 	if err != nil {
-		return nil, Usage(fmt.Errorf("--ca: %w", err))
+		return nil, errtag.Usage(fmt.Errorf("--ca: %w", err))
 	}
 	config.RootCAs = x509.NewCertPool()
 	if !config.RootCAs.AppendCertsFromPEM(text) {
-		return nil, Usagef("--ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----: "+
+		return nil, errtag.Usagef("--ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----: "+
 			"ask the registry's operator for the CA certificate", ca)
 	}
 	return config, nil

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/resolver"
 )
@@ -34,7 +35,7 @@ func (z *ZoneFlags) set() *pflag.FlagSet {
 }
 
 // ErrNoZone says that neither flag is set.
-var ErrNoZone = Usagef("a root zone is needed: give its location with --zone, and its trusted root file with --zone-root")
+var ErrNoZone = errtag.Usagef("a root zone is needed: give its location with --zone, and its trusted root file with --zone-root")
 
 // Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
@@ -44,7 +45,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	case len(z.places) == 0 && z.root == "":
 		return c, ErrNoZone
 	case len(z.places) == 0 || z.root == "":
-		return c, Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
+		return c, errtag.Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
 	}
 
 	c.Sources = z.places

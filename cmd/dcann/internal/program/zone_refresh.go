@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
@@ -137,7 +138,7 @@ func (s *Session) newFollower() (*federation.Follower, error) {
 		return nil, err
 	}
 	if s.Wallet == "" {
-		return nil, Usagef("there is no wallet directory in which to cache the root zone: name one with --wallet")
+		return nil, errtag.Usagef("there is no wallet directory in which to cache the root zone: name one with --wallet")
 	}
 
 	zones := filepath.Join(string(s.Wallet), "zones")
@@ -158,7 +159,7 @@ func (s *Session) newFollower() (*federation.Follower, error) {
 
 	follower, err := federation.NewFollower(c)
 	if err != nil {
-		return nil, Usagef("--zone-root: %w", err)
+		return nil, errtag.Usagef("--zone-root: %w", err)
 	}
 	return follower, nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // The names of the commands in servers_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
@@ -21,7 +22,7 @@ func walletHostCommands(*program.Session) []*cobra.Command { return absent(walle
 // absent returns commands that say where they can be had, whatever their arguments are.
 func absent(names string) (commands []*cobra.Command) {
 	refuse := func(c *cobra.Command, _ []string) error {
-		return program.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
+		return errtag.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
 			"run it on Linux, in WSL or on macOS", c.CommandPath())
 	}
 	for name := range strings.FieldsSeq(names) {

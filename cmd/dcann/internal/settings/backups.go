@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/registry"
@@ -72,7 +73,7 @@ func HasOnlyBackupSettings(path string) bool {
 func readBackupValues(path string) (map[string]fileValue, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, program.Usagef("--config: %w", err)
+		return nil, errtag.Usagef("--config: %w", err)
 	}
 	defer file.Close()
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/server"
 )
@@ -69,7 +70,7 @@ func SetFromFile(flags *pflag.FlagSet, path string) error {
 func setFromFile(flags *pflag.FlagSet, path string) (*input.Reader, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, program.Usage(fmt.Errorf("--config: %w", err))
+		return nil, errtag.Usage(fmt.Errorf("--config: %w", err))
 	}
 	defer f.Close()
 
@@ -103,17 +104,17 @@ func setAll(flags *pflag.FlagSet, values map[string]fileValue, path string) erro
 		value := values[name].text
 		line := values[name].line
 		if f == nil || isNoSetting(name) {
-			return program.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
+			return errtag.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
 				path, name, line, input.DidYouMean(name, slices.DeleteFunc(program.FlagNames(flags), isNoSetting)))
 		}
 		if other, both := values[f.Name]; both && f.Name != name {
-			return program.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
+			return errtag.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
 		}
 
 		tree, nests := f.Value.(*Tree)
 		switch node := values[name].tree; {
 		case node != nil && !nests:
-			return program.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, line)
+			return errtag.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, line)
 		case f.Changed:
 			continue
 		case node != nil:
@@ -122,7 +123,7 @@ func setAll(flags *pflag.FlagSet, values map[string]fileValue, path string) erro
 			continue
 		}
 		if err := setFrom(f, filepath.Dir(path), value); err != nil {
-			return program.Usagef("%s: the setting '%s' has the invalid value %q: %v (line %d)", path, name, value, err, line)
+			return errtag.Usagef("%s: the setting '%s' has the invalid value %q: %v (line %d)", path, name, value, err, line)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // A settings file is exactly one YAML document. Settings after a second --- would otherwise be ignored without a
@@ -41,7 +42,7 @@ func TestSettingsAreOneDocument(t *testing.T) {
 			continue
 		}
 
-		var usage program.UsageError
+		var usage errtag.UsageError
 		if !errors.As(err, &usage) || !strings.Contains(err.Error(), wantError) {
 			t.Errorf("%.40q: got %v: expected a usage error with %q", text, err, wantError)
 		}

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/internal/server"
 )
@@ -67,7 +67,7 @@ func (s *Settings) checkFirstStart(ctx context.Context, backupDir string) error 
 	case s.kind.Organisation == "":
 		remedy = "give it a new key, or it could cosign a fork. If you accept that risk, " + remedy
 	}
-	return program.Usagef("the %s has no data, but %s. Mount its disk, or correct its settings%s. To begin again without that data, %s",
+	return errtag.Usagef("the %s has no data, but %s. Mount its disk, or correct its settings%s. To begin again without that data, %s",
 		s.kind.Name, sign, restore, remedy)
 }
 

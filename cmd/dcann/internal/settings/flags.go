@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // Flags are the flags that every server has.
@@ -33,7 +34,7 @@ var SetDefaultLog = slog.SetDefault
 func (s *Flags) logHandler() (func(io.Writer) slog.Handler, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
-		return nil, program.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
+		return nil, errtag.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
 	}
 	options := &slog.HandlerOptions{Level: level}
 	switch s.logFormat {
@@ -42,7 +43,7 @@ func (s *Flags) logHandler() (func(io.Writer) slog.Handler, error) {
 	case "json":
 		return func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }, nil
 	}
-	return nil, program.Usagef("--log-format %q: expected text or json", s.logFormat)
+	return nil, errtag.Usagef("--log-format %q: expected text or json", s.logFormat)
 }
 
 // TrustedProxies returns the networks of --trusted-proxies. The error is a usage error.
@@ -51,7 +52,7 @@ func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 		text = strings.TrimSpace(text)
 		network, err := ParseNetwork(text)
 		if err != nil {
-			return nil, program.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
+			return nil, errtag.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
 		}
 		networks = append(networks, network)
 	}

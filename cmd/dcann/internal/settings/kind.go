@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
 )
@@ -129,7 +130,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 // checkReadyFile refuses a path that has another kind of file. The root has not seen a setting from a file or a variable.
 func (s *Settings) checkReadyFile() error {
 	if err := program.ReadyFile.Check(s.ReadyFile); err != nil {
-		return program.Usagef("--ready-file: %w", err)
+		return errtag.Usagef("--ready-file: %w", err)
 	}
 	return nil
 }

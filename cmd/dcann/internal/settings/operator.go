@@ -1,8 +1,8 @@
 package settings
 
 import (
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // Operator calls a running server at its operator's socket.
@@ -18,12 +18,12 @@ func (s *Settings) Operator() (*Operator, error) {
 	}
 	switch err := s.checkSocket(); {
 	case s.Org.admin == "" && s.Service.Data == "":
-		return nil, program.Usagef("cannot tell which server to contact: give the --config, "+
+		return nil, errtag.Usagef("cannot tell which server to contact: give the --config, "+
 			"--data or --admin that the %s was started with", s.kind.Name)
 	case err != nil:
 		return nil, err
 	case s.SocketPath() == "":
-		return nil, program.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
+		return nil, errtag.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
 	}
 
 	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.SocketPath(), Retry: s.Session.Retry, Silence: s.Session.Timeout}

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/setting"
@@ -47,16 +47,16 @@ func (o *Organisation) check(s *Settings) error {
 	}
 	id, err := input.ID(o.id)
 	if err != nil {
-		return program.Usagef("--%s: %v", s.kind.Organisation, err)
+		return errtag.Usagef("--%s: %v", s.kind.Organisation, err)
 	}
 	o.id = string(id)
 	_, keyFile := o.key()
 	s.SignsAs(o.id, keyFile)
 	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
-		return program.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
+		return errtag.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}
 	if err := setting.Validate(o.Registries); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return s.checkSocket()
 }
@@ -77,7 +77,7 @@ func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
 	key, err := s.Session.Keyring().ReadKey(file)
 	if err != nil {
-		err = program.Usagef("--sign-key: %w", err)
+		err = errtag.Usagef("--sign-key: %w", err)
 	}
 	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id, Key: key}
 	return []error{err, s.Org.Registries.load(s.Session)}
@@ -101,9 +101,9 @@ func (s *Settings) checkSocket() error {
 	namesSocket := unix && path != ""
 	switch {
 	case admin != "" && admin != service.AdminOff && !namesSocket:
-		return program.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
+		return errtag.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
 	case len(s.SocketPath()) > service.MaxSocketPath:
-		return program.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
+		return errtag.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
 			s.SocketPath(), service.MaxSocketPath)
 	}
 	return nil

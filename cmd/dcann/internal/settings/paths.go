@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/s3"
 )
 
@@ -115,7 +116,7 @@ func checkGiven(f *pflag.Flag) error {
 		value = strings.Join(list.GetSlice(), ",")
 	}
 	if err := checkPaths(f, "", value); err != nil && f.Changed {
-		return program.Usagef("--%s: %w", f.Name, err)
+		return errtag.Usagef("--%s: %w", f.Name, err)
 	}
 	return nil
 }

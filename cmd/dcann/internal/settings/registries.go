@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/trustfile"
@@ -74,14 +75,14 @@ func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
 	case !errors.Is(err, program.ErrNoZone):
 		return nil, zone, err
 	case path == "":
-		return nil, zone, program.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries it trusts")
+		return nil, zone, errtag.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries it trusts")
 	}
 
 	file, err := trustfile.Open(path, nodes)
 	if errors.Is(err, resolver.Invalid) {
-		return nil, zone, program.Usagef("--trust and --registry: %w", err)
+		return nil, zone, errtag.Usagef("--trust and --registry: %w", err)
 	} else if err != nil {
-		return nil, zone, program.Usagef("--trust: %w", err)
+		return nil, zone, errtag.Usagef("--trust: %w", err)
 	}
 	return file, zone, nil
 }
@@ -102,7 +103,7 @@ func LoadZone(a *program.Session, flags *program.ZoneFlags) (federation.Config, 
 	}
 	zone, err := federation.NewFollower(config)
 	if err != nil {
-		return config, program.Usagef("--zone-root: %w", err)
+		return config, errtag.Usagef("--zone-root: %w", err)
 	}
 	zone.Close()
 	return config, nil

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -17,13 +17,13 @@ import (
 func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
 	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
 	if err != nil {
-		return nil, program.Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	old := strings.Split(string(text), "\n")
 
 	key, end, err := findSetting(text, name)
 	if err != nil {
-		return nil, program.Usagef("%s: %w", path, err)
+		return nil, errtag.Usagef("%s: %w", path, err)
 	}
 
 	result := slices.Clone(old[:key.Line-1])

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/setting"
@@ -128,7 +129,7 @@ func (s *Settings) AddNetwork() {
 func (s *Settings) Require(names ...string) error {
 	for _, name := range names {
 		if f := s.Flags.Lookup(name); f.Value.String() == "" {
-			return program.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
+			return errtag.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
 		}
 	}
 	return nil
@@ -164,7 +165,7 @@ func (s *Settings) read() (err error) {
 	}
 
 	if err := cmp.Or(setting.Validate(s), setting.Validate(s.Service), s.Role.Check(s)); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return program.ConfigError(service.CheckAddresses(s.addresses()...))
 }

@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -36,7 +36,7 @@ var (
 func readConfig(text io.Reader, path string) (map[string]fileValue, error) {
 	all, err := input.NewReader(text).ReadAll("--config "+path, maxConfigFile)
 	if err != nil {
-		return nil, program.Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	all = beforeValue.ReplaceAllFunc(all, input.PlainSpaces)
 
@@ -50,7 +50,7 @@ func readConfig(text io.Reader, path string) (map[string]fileValue, error) {
 		return nil, syntaxError(all, path, err)
 	}
 	if err := documents.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, program.Usagef("--config %s: a second YAML document begins after a '---' line, but only one is allowed: "+
+		return nil, errtag.Usagef("--config %s: a second YAML document begins after a '---' line, but only one is allowed: "+
 			"move all settings above that line, and remove the line", path)
 	}
 
@@ -59,7 +59,7 @@ func readConfig(text io.Reader, path string) (map[string]fileValue, error) {
 		var items []string
 		switch {
 		case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):
-			return nil, program.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
+			return nil, errtag.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
 				path, name, n.Line)
 		case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
 			values[name] = fileValue{text: n.Value, line: n.Line}
@@ -68,7 +68,7 @@ func readConfig(text io.Reader, path string) (map[string]fileValue, error) {
 		case n.Kind == yaml.MappingNode, n.Kind == yaml.SequenceNode:
 			values[name] = fileValue{line: n.Line, tree: &n}
 		default:
-			return nil, program.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
+			return nil, errtag.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
 		}
 	}
 	return values, nil
@@ -78,23 +78,23 @@ func readConfig(text io.Reader, path string) (map[string]fileValue, error) {
 func syntaxError(text []byte, path string, err error) error {
 	line := func(at []int) int { return 1 + bytes.Count(text[:at[0]], []byte("\n")) }
 	if at := indentedTab.FindIndex(text); at != nil {
-		return program.Usagef("--config %s: line %d is indented with a tab: YAML allows only spaces", path, line(at))
+		return errtag.Usagef("--config %s: line %d is indented with a tab: YAML allows only spaces", path, line(at))
 	}
 	if at := unspaced.FindIndex(text); at != nil {
-		return program.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
+		return errtag.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
 	}
 	if at := bareIPv6.FindSubmatchIndex(text); at != nil {
-		return program.Usagef("--config %s: line %d: YAML reads [ as the start of a list: put the address in quotes, as in %q",
+		return errtag.Usagef("--config %s: line %d: YAML reads [ as the start of a list: put the address in quotes, as in %q",
 			path, line(at), text[at[2]:at[3]])
 	}
 
 	wrong, ok := errors.AsType[*yaml.TypeError](err)
 	if !ok {
-		return program.Usagef("--config %s: %w", path, err)
+		return errtag.Usagef("--config %s: %w", path, err)
 	}
 	if found := repeatedKey.FindStringSubmatch(wrong.Errors[0]); found != nil {
-		return program.Usagef("--config %s: the setting %s appears twice, in lines %s and %s: remove one", path, found[2], found[3], found[1])
+		return errtag.Usagef("--config %s: the setting %s appears twice, in lines %s and %s: remove one", path, found[2], found[3], found[1])
 	}
 	where, _, _ := strings.Cut(wrong.Errors[0], ":")
-	return program.Usagef("--config %s: %s: expected a name, a colon, a space and the value", path, where)
+	return errtag.Usagef("--config %s: %s: expected a name, a colon, a space and the value", path, where)
 }

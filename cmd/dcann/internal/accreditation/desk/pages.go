@@ -8,9 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/registry"
 )
@@ -19,7 +18,7 @@ import (
 var files embed.FS
 
 var pages = template.Must(template.New("").Funcs(explorer.Words).
-	Funcs(template.FuncMap{"age": formatAge, "visible": program.Visible}).ParseFS(files, "pages/*.html"))
+	Funcs(template.FuncMap{"age": formatAge, "visible": text.Visible}).ParseFS(files, "pages/*.html"))
 
 // formatAge rounds down to minutes, hours or days.
 func formatAge(age time.Duration) string {
@@ -28,11 +27,11 @@ func formatAge(age time.Duration) string {
 	case age < time.Minute:
 		return "less than a minute"
 	case age < time.Hour:
-		return render.Counted(int(age/time.Minute), "minute", "minutes")
+		return text.Counted(int(age/time.Minute), "minute", "minutes")
 	case age < day:
-		return render.Counted(int(age/time.Hour), "hour", "hours")
+		return text.Counted(int(age/time.Hour), "hour", "hours")
 	}
-	return render.Counted(int(age/day), "day", "days")
+	return text.Counted(int(age/day), "day", "days")
 }
 
 // handle shows a handler's error as a page.
@@ -47,7 +46,7 @@ func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 			return
 		}
 		status, title := describe(err)
-		_ = show(w, status, "message", title, program.Visible(err.Error())) // this template cannot fail
+		_ = show(w, status, "message", title, text.Visible(err.Error())) // this template cannot fail
 	})
 }
 

@@ -25,6 +25,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/readiness"
@@ -117,23 +118,23 @@ func (r *role) Add(s *settings.Settings) {
 func (r *role) Check(*settings.Settings) (err error) {
 	c := &r.config
 	if len(r.Kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
-		return program.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
+		return errtag.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
 	}
 
 	for _, typed := range r.Kinds {
 		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
 		if err != nil {
-			return program.Usagef("--kind: %v", err)
+			return errtag.Usagef("--kind: %v", err)
 		}
 		c.Kinds = append(c.Kinds, kind)
 	}
 
 	c.Life = registry.Days(r.Days)
 	if r.Days < 1 || r.Days > int(grant.MaxAttestationLife) {
-		return program.Usagef("--days is %d: expected 1 to 90", r.Days)
+		return errtag.Usagef("--days is %d: expected 1 to 90", r.Days)
 	}
 	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.Assurance))); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	for i, typed := range c.Wallets {
@@ -159,10 +160,10 @@ func (r *role) checkProvider() error {
 		return err
 	}
 	if r.KeyFile != "" && r.SecretFile != "" {
-		return program.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
+		return errtag.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
 	}
 	if r.KeyFile == "" && p.KeyID != "" {
-		return program.Usagef("--oidc-client-key-id needs --oidc-client-key")
+		return errtag.Usagef("--oidc-client-key-id needs --oidc-client-key")
 	}
 
 	for _, pair := range r.Names {
@@ -170,7 +171,7 @@ func (r *role) checkProvider() error {
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
 		p.Names[ours] = theirs
 		if theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
-			return program.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
+			return errtag.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
 				"where OURS is a claim that this attestor confirms (these depend on --kind), "+
 				"and THEIRS is the identity provider's name for that claim", pair)
 		}
@@ -182,7 +183,7 @@ func (r *role) Load(s *settings.Settings) (err error) {
 	p := &r.config.Provider
 	if r.KeyFile != "" {
 		if p.Key, err = readClientKey(s.Session.Keyring(), r.KeyFile); err != nil {
-			return program.Usagef("--oidc-client-key: %w", err)
+			return errtag.Usagef("--oidc-client-key: %w", err)
 		}
 	}
 
@@ -200,12 +201,12 @@ func (r *role) Load(s *settings.Settings) (err error) {
 func (r *role) readSecret() (string, error) {
 	text, err := program.ReadText(r.SecretFile, 4<<10)
 	if err != nil {
-		return "", program.Usagef("--oidc-client-secret-file: %w", err)
+		return "", errtag.Usagef("--oidc-client-secret-file: %w", err)
 	}
 
 	secret := strings.TrimSpace(string(text))
 	if secret == "" || strings.Contains(secret, "\n") {
-		return "", program.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.SecretFile)
+		return "", errtag.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.SecretFile)
 	}
 	return secret, nil
 }
@@ -217,7 +218,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	plain := err == nil && u.Host != "" && u.User == nil
 	secure := plain && (u.Scheme == "https" || attest.OnLoopback(text))
 	if !secure || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL {
-		return nil, program.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
+		return nil, errtag.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
 			setting)
 	}
 	return u, nil
@@ -244,7 +245,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
 
 	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
-		return nil, program.Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	handler, err := attestor.New(c)
 	if err != nil {

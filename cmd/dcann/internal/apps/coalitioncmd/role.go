@@ -27,6 +27,7 @@ import (
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -195,7 +196,7 @@ func checks(s coalition.Status) readiness.List {
 	var vaults []string
 	for provider, gate := range s.Gates {
 		if gate.Problem != "" {
-			vaults = append(vaults, program.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
+			vaults = append(vaults, text.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
 		}
 	}
 	return readiness.List{

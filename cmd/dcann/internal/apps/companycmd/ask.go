@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -87,23 +88,23 @@ func (r *askFlags) ask() (grant.Ask, error) {
 			ask.Actions = append(ask.Actions, grant.Action(action))
 		}
 	case ask.Links == nil || f.Changed("action") || f.Changed("frequency"):
-		return ask, program.Usagef("the request needs --class or --shape, unless you ask only for identity links: see --help")
+		return ask, errtag.Usagef("the request needs --class or --shape, unless you ask only for identity links: see --help")
 	}
 
 	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
 		"retention": &ask.Retention} {
 		if flag := f.Lookup(name); flag.Changed {
 			if err := value.UnmarshalText([]byte(flag.Value.String())); err != nil {
-				return ask, program.Usagef("--%s %v", name, err)
+				return ask, errtag.Usagef("--%s %v", name, err)
 			}
 		}
 	}
 
 	switch pay := strings.Split(r.pay, "/"); {
 	case f.Changed("pay") && f.Changed("discount"):
-		return ask, program.Usagef("use either --pay or --discount, not both")
+		return ask, errtag.Usagef("use either --pay or --discount, not both")
 	case f.Changed("pay") && len(pay) != 3:
-		return ask, program.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
+		return ask, errtag.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
 	case f.Changed("pay"):
 		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.Amount(pay[0]),
 			Currency: strings.ToUpper(input.Trim(pay[1])), Per: input.Days(strings.ToLower(pay[2]))}
@@ -113,7 +114,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 
 	switch {
 	case f.Changed("terms") != f.Changed("terms-file"):
-		return ask, program.Usagef("--terms and --terms-file must be used together")
+		return ask, errtag.Usagef("--terms and --terms-file must be used together")
 	case f.Changed("terms"):
 		text, err := program.ReadAtMost(r.termsFile, 32<<20)
 		ask.Terms = &grant.Terms{URI: r.terms, S256: registry.DigestOf(sha256.Sum256(text))}
@@ -125,14 +126,14 @@ func (r *askFlags) ask() (grant.Ask, error) {
 // readLinkAsks reads the values of dcann request --link, such as passport:age_over_18,given_name?. Signing checks the claims.
 func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error) {
 	if least != "" && len(values) == 0 {
-		return nil, program.Usagef("--assurance applies only to identity links: add --link")
+		return nil, errtag.Usagef("--assurance applies only to identity links: add --link")
 	}
 
 	for _, value := range values {
 		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a last ?
 		kind, err := grant.ParseLinkKind(name)
 		if err != nil {
-			return nil, program.Usagef("--link: %v", err)
+			return nil, errtag.Usagef("--link: %v", err)
 		}
 
 		l := grant.LinkAsk{Kind: kind, Assurance: grant.Assurance(least)}

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -90,14 +91,14 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	text := string(saved)
 	signed := program.LastSigned(text)
 	if signed == "" {
-		return program.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
+		return errtag.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
 	}
 	g, err := grant.Parse(signed)
 	switch {
 	case err != nil:
-		return program.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
+		return errtag.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
 	case g.Open():
-		return program.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
+		return errtag.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
 	}
 
 	replaced := func(_, successor *grant.Grant) {

@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/apps/attestor/attest"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
@@ -65,7 +66,7 @@ state, so you must accept each LINK only once, and only from the session that it
 func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 	request, err := grant.ParseLink(opts.link)
 	if err != nil {
-		return program.Usagef("LINK: %v", err)
+		return errtag.Usagef("LINK: %v", err)
 	}
 	answer, err := answerIn(opts.answer)
 	if err != nil {
@@ -95,7 +96,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 func answerIn(link string) (url.Values, error) {
 	answer, err := url.Parse(input.Link(link))
 	if err != nil || answer.RawQuery == "" {
-		return nil, program.Usagef("argument ANSWER: expected the whole URL that the person was redirected to, in quotes")
+		return nil, errtag.Usagef("argument ANSWER: expected the whole URL that the person was redirected to, in quotes")
 	}
 	return answer.Query(), nil
 }
@@ -120,7 +121,7 @@ func showGranted(s *program.Session, access *company.Access, asks []grant.LinkAs
 		l := access.Link(asked.Kind).Attested
 		links = append(links, l)
 		s.Say("verified: %s link issued by the attestor %s, assurance %s%s",
-			l.Kind, l.Iss, l.Assurance, render.After(": ", attest.InWords(l)))
+			l.Kind, l.Iss, l.Assurance, text.After(": ", attest.InWords(l)))
 	}
 
 	return s.Show(struct {

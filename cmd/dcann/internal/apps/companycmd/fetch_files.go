@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -29,10 +30,10 @@ func fileURL(location, name string) string { return location + (&url.URL{Path: n
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {
-		return "", program.Usagef("the grant covers only identity links, so it has no strand to read")
+		return "", errtag.Usagef("the grant covers only identity links, so it has no strand to read")
 	}
 	if len(access.Grant().Paths) > 1 {
-		return "", program.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
+		return "", errtag.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
 	}
 	return all[0], nil
 }
@@ -122,7 +123,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	defer cancel(nil)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)) })
@@ -207,11 +208,11 @@ func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.file != "-" {
 		file, err := hostfs.Open(opts.file)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		defer file.Close()
 		if info, err := file.Stat(); err == nil && info.IsDir() {
-			return program.Usagef("%s is a directory: name one file", opts.file)
+			return errtag.Usagef("%s is a directory: name one file", opts.file)
 		} else if err == nil && info.Mode().IsRegular() {
 			u.Size = info.Size()
 		}

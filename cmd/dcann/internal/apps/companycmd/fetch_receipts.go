@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -87,8 +88,8 @@ func printReceipt(s *program.Session, r company.Receipt) error {
 		event += ": " + render.RestoredMeans
 	}
 	return program.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
-		render.After(" ", r.Path), render.After("/", r.File), render.After(" by ", string(r.Successor)),
-		render.After("  FAULT: ", line.Fault))
+		text.After(" ", r.Path), text.After("/", r.File), text.After(" by ", string(r.Successor)),
+		text.After("  FAULT: ", line.Fault))
 }
 
 func newFetchGiveUpCommand(s *program.Session) *cobra.Command {

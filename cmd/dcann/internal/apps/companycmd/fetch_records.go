@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/connector/recordtext"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -56,7 +57,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		return err
 	}
 	if err := opts.months.Check(); err != nil {
-		return program.Usagef("--from and --to: %v", err)
+		return errtag.Usagef("--from and --to: %v", err)
 	}
 
 	s := opts.session
@@ -111,7 +112,7 @@ const maxAppended = 64 << 20
 // appendRecords is dcann fetch append with --shape.
 func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.location != "" || opts.mediaType != "" {
-		return program.Usagef("--location and --type cannot be used with --shape, " +
+		return errtag.Usagef("--location and --type cannot be used with --shape, " +
 			"since the shape determines the strand and the media type")
 	}
 
@@ -155,12 +156,12 @@ func readRecords(ctx context.Context, s *program.Session, sh shape.Shape, file s
 			continue
 		}
 		if err := sh.Check(line); err != nil {
-			return nil, program.Usagef("%s, line %d: %v. Nothing was appended; dcann shape show %s has an example", file, i+1, err, sh.Name)
+			return nil, errtag.Usagef("%s, line %d: %v. Nothing was appended; dcann shape show %s has an example", file, i+1, err, sh.Name)
 		}
 		records = append(records, line)
 	}
 	if records == nil {
-		return nil, program.Usagef("%s has no records: expected one JSON object on each line", file)
+		return nil, errtag.Usagef("%s has no records: expected one JSON object on each line", file)
 	}
 	return records, nil
 }

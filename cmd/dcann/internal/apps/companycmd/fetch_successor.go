@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
@@ -40,7 +41,7 @@ terms, it is printed and appended to the GRANT file.`,
 func runFetchSuccessor(ctx context.Context, opts *fetchSuccessorOptions) error {
 	name, err := grant.ParseName(input.Token(opts.name))
 	if err != nil {
-		return program.Usagef("NAME: %v", err)
+		return errtag.Usagef("NAME: %v", err)
 	}
 	provider, err := program.ParseID(opts.provider)
 	if err != nil {

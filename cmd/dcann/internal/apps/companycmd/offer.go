@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -36,7 +37,7 @@ func addValidFlag(c *cobra.Command, valid *time.Duration) {
 
 func checkOfferLife(valid time.Duration) error {
 	if valid < time.Second || valid > grant.MaxOfferLife {
-		return program.Usagef("--valid %s: expected 1s to 30d; dcann offer renew extends an offer", valid)
+		return errtag.Usagef("--valid %s: expected 1s to 30d; dcann offer renew extends an offer", valid)
 	}
 	return nil
 }
@@ -64,7 +65,7 @@ func newOfferListCommand(s *program.Session) *cobra.Command {
 func runOfferList(opts *offerListOptions) error {
 	f, err := offers.ReadFile(opts.file)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return showOfferFile(opts.session, f)
 }
@@ -105,9 +106,9 @@ func editOffers(s *program.Session, path string, edit func(*offers.File) error) 
 	f, err := offers.EditFile(path, edit)
 	switch _, unusable := errors.AsType[offers.FileError](err); {
 	case errors.Is(err, offers.ErrFull):
-		return program.Usagef("%w: remove an offer first, with dcann offer withdraw", err)
+		return errtag.Usagef("%w: remove an offer first, with dcann offer withdraw", err)
 	case unusable:
-		return program.Usagef("--file: %w", err)
+		return errtag.Usagef("--file: %w", err)
 	case err != nil:
 		return err
 	}
@@ -117,7 +118,7 @@ func editOffers(s *program.Session, path string, edit func(*offers.File) error) 
 // editExistingOffers is editOffers, but creates no file.
 func editExistingOffers(s *program.Session, path string, edit func(*offers.File) error) error {
 	if _, err := os.Stat(path); err != nil {
-		return program.Usagef("--file: %v", err)
+		return errtag.Usagef("--file: %v", err)
 	}
 	return editOffers(s, path, edit)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/apps/offers"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/names"
@@ -67,7 +68,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 		return err
 	}
 	if !opts.flags.Changed("class") && !opts.flags.Changed("shape") {
-		return program.Usagef("an offer needs --class or --shape: see --help")
+		return errtag.Usagef("an offer needs --class or --shape: see --help")
 	}
 	if l.Ask, err = opts.ask(); err != nil {
 		return err

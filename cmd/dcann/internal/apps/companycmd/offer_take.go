@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/apps/offers"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -44,7 +45,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 	s := opts.session
 	f, err := offers.ReadFile(opts.file)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	all := f.Offers()
 	if all == nil {

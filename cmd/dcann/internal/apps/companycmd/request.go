@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -94,7 +95,7 @@ func runRequest(ctx context.Context, opts *requestOptions) error {
 		return err
 	}
 	if u := opts.walletURL; u != "" && !strings.HasPrefix(u, "https://") && !strings.HasPrefix(u, "http://") {
-		return program.Usagef("--wallet-url %q: expected https://host/…", u)
+		return errtag.Usagef("--wallet-url %q: expected https://host/…", u)
 	}
 	warnOfCurrency(s, ask.Consideration)
 

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/apps/connector/export"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry/grant"
@@ -64,7 +65,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return err
 	}
 	if err := c.Months.Check(); err != nil {
-		return program.Usagef("--from and --to: %v", err)
+		return errtag.Usagef("--from and --to: %v", err)
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
 	if !c.CSV {
@@ -78,7 +79,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	u, err := url.Parse(c.API)
 	isWeb := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	if !isWeb || u.Host == "" || u.User != nil {
-		return program.Usagef("--api: expected a URL such as http://%s", defaultAPI)
+		return errtag.Usagef("--api: expected a URL such as http://%s", defaultAPI)
 	}
 
 	var secret []byte
@@ -92,7 +93,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	}
 	c.Secret = input.Trim(string(secret))
 	if c.Secret == "" || strings.ContainsAny(c.Secret, "\r\n") {
-		return program.Usagef("--secret-file: expected the application's secret alone, on one line")
+		return errtag.Usagef("--secret-file: expected the application's secret alone, on one line")
 	}
 
 	c.Transport, err = o.session.Network().Transport()

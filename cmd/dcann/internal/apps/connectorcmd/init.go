@@ -27,6 +27,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -119,7 +120,7 @@ func (o *initOptions) run(ctx context.Context) error {
 			return err
 		}
 		if !isNew {
-			return program.Usagef("the company is registered, but the settings do not name it yet; add this line to %s: company: %s",
+			return errtag.Usagef("the company is registered, but the settings do not name it yet; add this line to %s: company: %s",
 				o.path(settingsFile), id)
 		}
 		text = bytes.Replace(text, []byte(noCompany), []byte("company: "+id), 1)
@@ -164,7 +165,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		err = r.settings.Check(checked)
 	}
 	if err != nil {
-		return "", none, program.Usage(err)
+		return "", none, errtag.Usage(err)
 	}
 	return id, r.settings, nil
 }
@@ -217,7 +218,7 @@ func (o *initOptions) register(ctx context.Context, issuer string, uses []regist
 		r.Domain = u.Host
 	}
 	if err := names.Check(r.Name); err != nil {
-		return "", program.Usagef("--name %q: %v", o.name, err)
+		return "", errtag.Usagef("--name %q: %v", o.name, err)
 	}
 	if err := signing.AddKeys(o.session, r, registry.UseSign, []string{o.path(signFile)}); err != nil {
 		return "", err
@@ -236,7 +237,7 @@ func (o *initOptions) record(ctx context.Context, id registry.ID) (wire.Record, 
 	defer c.Close()
 	r, err := c.Record(ctx, id)
 	if err == nil && (r.Organisation == nil || !slices.Contains(render.Shown(r).Roles, string(registry.RoleRecipient))) {
-		err = program.Usagef("%s is not an organisation with the role recipient: see dcann org update --help", id)
+		err = errtag.Usagef("%s is not an organisation with the role recipient: see dcann org update --help", id)
 	}
 	return r, err
 }
@@ -259,7 +260,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	}
 
 	if _, err := os.Stat(o.rotation); err != nil {
-		return r, program.Usagef("the scopes ask for purposes or data classes that the company's record lacks: " +
+		return r, errtag.Usagef("the scopes ask for purposes or data classes that the company's record lacks: " +
 			"to add them to the record, " +
 			"give the company's rotation key with --key")
 	}
@@ -286,7 +287,7 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		return err
 	}
 	if host := issuer.Hostname(); issuer.Host != has.Domain && !strings.HasSuffix("."+host, "."+has.Domain) {
-		return program.Usagef("the connector's URL %s is not on the company's domain %q: change the setting 'url' in %s",
+		return errtag.Usagef("the connector's URL %s is not on the company's domain %q: change the setting 'url' in %s",
 			s.URL, has.Domain, o.path(settingsFile))
 	}
 

@@ -24,6 +24,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -80,10 +81,10 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	s := &o.first
 	switch {
 	case s.URL == "" || len(s.RedirectURIs) == 0 || (o.name == "") == (s.Company == ""):
-		return nil, program.Usagef("%s does not exist yet: to create it, give --url, --redirect-uri, and either --name or --company",
+		return nil, errtag.Usagef("%s does not exist yet: to create it, give --url, --redirect-uri, and either --name or --company",
 			o.path(settingsFile))
 	case (s.Company == "") != (s.SignKey == ""):
-		return nil, program.Usagef("--company and --sign-key must be used together")
+		return nil, errtag.Usagef("--company and --sign-key must be used together")
 	}
 	if err := s.derive(); err != nil {
 		return nil, err
@@ -104,7 +105,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	}
 
 	if err := durable.MakeDir(o.dir, 0o700); err != nil {
-		return nil, program.Usagef("--dir: %w", err)
+		return nil, errtag.Usagef("--dir: %w", err)
 	}
 	for name, content := range files {
 		if err := durable.Create(o.path(name), content, 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -150,18 +151,18 @@ func (s *firstSettings) derive() (err error) {
 	s.Scopes = slices.DeleteFunc(strings.Fields(strings.Join(s.Scopes, " ")), func(name string) bool { return name == "openid" })
 	for i, typed := range s.Scopes {
 		if s.Scopes[i], err = input.OneOf(typed, known...); err != nil {
-			return program.Usagef("--scope %q: %v", typed, err)
+			return errtag.Usagef("--scope %q: %v", typed, err)
 		}
 	}
 	if len(s.Scopes) == 0 {
-		return program.Usagef("at least one --scope is required, " +
+		return errtag.Usagef("at least one --scope is required, " +
 			"since a company is accredited only for the data uses that it declares")
 	}
 
 	for _, typed := range s.wallets {
 		u, err := url.Parse(input.Trim(typed))
 		if err != nil || u.Host == "" {
-			return program.Usagef("--wallet-url %q: expected https://host/", typed)
+			return errtag.Usagef("--wallet-url %q: expected https://host/", typed)
 		}
 		s.Wallets[u.Host] = u.String()
 	}
@@ -256,7 +257,7 @@ func (o *initOptions) makeBackupKey(ctx context.Context) (recipient string, _ er
 			return key.Recipient().String(), nil
 		}
 	}
-	return "", program.Usagef("%s is not a plain key of age-keygen: move it away", path)
+	return "", errtag.Usagef("%s is not a plain key of age-keygen: move it away", path)
 }
 
 // inline returns a value as one line of YAML.

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
@@ -58,7 +59,7 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 		return err
 	}
 	if s.Service.Data == "" && !o.Rehearsing && !o.PlanOnly {
-		return program.Usagef("--config or --data is required to locate the connector's data")
+		return errtag.Usagef("--config or --data is required to locate the connector's data")
 	}
 
 	if err := o.Locate(s.Backups, args); err != nil {

@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
@@ -102,7 +102,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 	path := filepath.Join(data, rowsFile)
 	if _, err := os.Stat(path); err == nil && store != "" { // all its customers would seem to be gone
-		return nil, program.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
+		return nil, errtag.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)
 	}

@@ -20,6 +20,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
 )
@@ -47,7 +48,7 @@ func Run(ctx context.Context, s *program.Session, o Options) (err error) {
 		defer func() { err = errors.Join(err, os.RemoveAll(data)) }()
 	}
 	if data, err = filepath.Abs(data); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	// Neither signal ends a node, so this process must stop the nodes. SIGPIPE comes when the reader of a
@@ -74,7 +75,7 @@ type demo struct {
 // run tells one of the stories, with its first node at the address http.
 func (d *demo) run(ctx context.Context, http string) error {
 	if _, err := os.Lstat(filepath.Join(d.data, "raft")); err == nil {
-		return program.Usagef("--data: %s holds a registry of one node, which the demo cannot use: expected a new directory, "+
+		return errtag.Usagef("--data: %s holds a registry of one node, which the demo cannot use: expected a new directory, "+
 			"or one from an earlier dcann demo",
 			d.data)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
@@ -127,7 +128,7 @@ func removeOldSettings(file, head string) error {
 		return nil
 	}
 	if err != nil || !strings.HasPrefix(string(old), head) {
-		return program.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
+		return errtag.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
 			"or one from an earlier dcann demo", file)
 	}
 	return os.Remove(file)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/node"
@@ -56,7 +57,7 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 		return nil, err
 	}
 	if len(configs) == 0 {
-		return nil, program.Usagef("--data: %s holds no node's data: expected a new directory, or one from an earlier dcann demo",
+		return nil, errtag.Usagef("--data: %s holds no node's data: expected a new directory, or one from an earlier dcann demo",
 			c.dir)
 	}
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -133,7 +134,7 @@ func (n *process) why() error {
 
 	switch n.cmd.ProcessState.ExitCode() {
 	case program.ExitUsage:
-		return program.Usage(err)
+		return errtag.Usage(err)
 	case program.ExitUnavailable:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node"
 )
 
@@ -27,7 +27,7 @@ type grantStory struct {
 // runGrants tells the short story, with the first node at the address listen.
 func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if _, _, err := net.SplitHostPort(listen); err != nil {
-		return program.Usagef("--http %q: expected host:port", listen)
+		return errtag.Usagef("--http %q: expected host:port", listen)
 	}
 	s, err := d.newGrantStory()
 	if err != nil {
@@ -69,7 +69,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 // newGrantStory begins in a new directory under the data, where earlier stories may have theirs.
 func (d *demo) newGrantStory() (*grantStory, error) {
 	if err := os.MkdirAll(d.data, 0o700); err != nil {
-		return nil, program.Usagef("--data: %w", err)
+		return nil, errtag.Usagef("--data: %w", err)
 	}
 
 	if err := removeOldEnv(filepath.Join(d.data, envFile)); err != nil {

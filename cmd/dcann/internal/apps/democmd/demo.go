@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
@@ -60,11 +61,11 @@ No data leaves this machine, and nothing is kept without --data.`,
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if o.NoStory && (o.Once || o.Full) {
-			return program.Usagef("--once and --full cannot be used with --no-story")
+			return errtag.Usagef("--once and --full cannot be used with --no-story")
 		}
 		o.App = strings.TrimSuffix(strings.TrimSpace(o.App), "/")
 		if !isLocalApp(o.App) {
-			return program.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
+			return errtag.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
 		}
 
 		return demo.Run(c.Context(), s, o)

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 func newLoginCommand(s *program.Session) *cobra.Command {
@@ -25,11 +26,11 @@ Because it checks nothing, it listens only on loopback.`,
 	address := c.Flags().String("http", "localhost:7461", "loopback listen address, host:port")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !attest.OnLoopback("http://" + *address) {
-			return program.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
+			return errtag.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
 		}
 		issuer, err := demo.ServeLogin(c.Context(), *address)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		fmt.Fprintln(s.Stdout, issuer)
 		<-c.Context().Done()

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -62,7 +63,7 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 	s := Kind.Share(a, c, "config", "data", "admin", "revocations")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if o.stale && o.output.To == "" {
-			return program.Usagef("--stale needs --to FILE, so that this backup displaces no better one")
+			return errtag.Usagef("--stale needs --to FILE, so that this backup displaces no better one")
 		}
 		running, err := s.Operator()
 		if err != nil {
@@ -81,9 +82,9 @@ If a file is damaged, the other files are still backed up, and the exit code is 
 		case !o.onlyJournal:
 			return o.output.Run(ctx, func() error { return o.runBackup(ctx) }, func() error { return o.repeatJournal(ctx) })
 		case o.output.Dir == "":
-			return program.Usagef("--journal works only with a directory or a bucket: give --dir in place of --to")
+			return errtag.Usagef("--journal works only with a directory or a bucket: give --dir in place of --to")
 		case c.Flags().Changed("every"):
-			return program.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
+			return errtag.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
 		}
 		return o.output.Run(ctx, func() error { return o.runJournal(ctx) }, nil)
 	}

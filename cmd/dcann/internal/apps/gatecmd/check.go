@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 func newCheckCommand(a *program.Session) *cobra.Command {
@@ -42,10 +43,10 @@ upstream's failure names the request and the expected response. The exit code is
 			return err
 		}
 		if err := cmp.Or(stores.check(), stores.loadUpstream("")); err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		if stores.store+stores.bucket+stores.upstream == "" {
-			return program.Usagef("there is no server to check: give --store, --bucket or --upstream, or a --config that has one")
+			return errtag.Usagef("there is no server to check: give --store, --bucket or --upstream, or a --config that has one")
 		}
 		r := stores.try(c.Context())
 		if err := a.Show(r, r.print); err != nil {

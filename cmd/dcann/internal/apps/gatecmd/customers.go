@@ -14,7 +14,9 @@ import (
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -43,7 +45,7 @@ func ofCustomer(a *program.Session, c *cobra.Command, run func(context.Context, 
 func writeCSV(a *program.Session, rows [][]string) error {
 	out := table.NewWriter(a.Stdout, "", rows[0], nil)
 	if a.PrintsToTerminal() {
-		out.Escape = program.Visible
+		out.Escape = text.Visible
 	} else if _, err := io.WriteString(a.Stdout, table.BOM); err != nil {
 		return err
 	}
@@ -250,7 +252,7 @@ current usage deletes nothing, but blocks new files until usage is below it.`,
 		in := call{Passport: id, Profile: profile()}
 		changed := gate.Customer{}
 		if in.Profile == (profileChanges{}) {
-			return program.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
+			return errtag.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
 		}
 		if err := o.call(ctx, pathSetCustomer, in, &changed); err != nil {
 			return err

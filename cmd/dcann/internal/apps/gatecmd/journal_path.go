@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // This file keeps the revocation journal out of the data directory. A restored copy of that directory would roll back the
@@ -24,12 +24,12 @@ func (r *role) checkJournalPath(s *settings.Settings) error {
 	journal := r.revocationsPath(s)
 	former := filepath.Join(s.Service.Data, revocationsFile)
 	if _, err := os.Stat(former); err == nil && isAbsent(journal) {
-		return program.Usagef("the journal %s does not exist, but the gate's earlier one does: "+
+		return errtag.Usagef("the journal %s does not exist, but the gate's earlier one does: "+
 			"move %s, %[2]s.seen and %[2]s.origin to %[1]s and the names beside it", journal, former)
 	}
 
 	if r.journalIsBesideStore(s) && isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
-		return program.Usagef("%s has no store, and a new gate needs its revocation journal outside that directory. "+
+		return errtag.Usagef("%s has no store, and a new gate needs its revocation journal outside that directory. "+
 			"If the gate has run before, mount its disk. Otherwise set --revocations to a file in another directory, "+
 			"best on another disk", s.Service.Data)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -190,11 +191,11 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 
 	switch {
 	case o.migrate && o.File == "":
-		return program.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
+		return errtag.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
 	case o.Rehearsing && o.migrate:
-		return program.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
+		return errtag.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
 	case !o.Rehearsing && !o.PlanOnly && s.Service.Data == "":
-		return program.Usagef("the restore needs the gate's data directory: give --config or --data")
+		return errtag.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
 		return nil // a plan or a rehearsal without settings
 	}
@@ -202,7 +203,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	journal := o.role.revocationsPath(s)
 	_, err = os.Stat(journal)
 	if o.migrate && (err != nil || len(o.replay) > 0) {
-		return program.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
+		return errtag.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
 			"set --revocations to the journal file of the old, read-only gate", journal)
 	}
 	if !errors.Is(err, fs.ErrNotExist) {

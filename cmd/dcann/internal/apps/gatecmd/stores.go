@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/bucket"
 	"github.com/dcann/dcann/apps/storage/dir"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // The names in the data directory.
@@ -53,11 +53,11 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 func (s *storeSettings) check() error {
 	switch {
 	case s.bucket != "" && s.upstream != "":
-		return program.Usagef("both --bucket and --upstream are set: choose one place for the files")
+		return errtag.Usagef("both --bucket and --upstream are set: choose one place for the files")
 	case s.bucket == "" && s.bucketOptions != bucket.Options{}:
-		return program.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
+		return errtag.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
 	case s.upstream == "" && s.upstreamAuth != "":
-		return program.Usagef("--upstream-auth-file needs --upstream")
+		return errtag.Usagef("--upstream-auth-file needs --upstream")
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 	if used, err := gate.HasPlaces(ctx, own); !used {
 		return err
 	}
-	return program.Usagef(`--store has no places, but %s has some. To take them along, run the gate with --read-only and without `+
+	return errtag.Usagef(`--store has no places, but %s has some. To take them along, run the gate with --read-only and without `+
 		`--store, make a backup with "dcann gate backup", and restore that with --migrate and --store. `+
 		`To begin without them, move %s away`, path, rowsFile)
 }
@@ -114,7 +114,7 @@ func (s *storeSettings) loadUpstream(data string) (err error) {
 		return nil
 	}
 	if s.vault, err = upstream.New(s.upstream, upstream.Options{AuthorizationFile: s.upstreamAuth, Spool: data}); err != nil {
-		return program.Usagef("--upstream: %v", err)
+		return errtag.Usagef("--upstream: %v", err)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 )
@@ -40,7 +41,7 @@ func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*com
 func coalitionID(typed string) (registry.ID, error) {
 	id, err := program.ParseID(typed)
 	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
-		err = program.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
+		err = errtag.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
 			typed)
 	}
 	return id, err
@@ -95,7 +96,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		name, typed, ok := strings.Cut(arg, "=")
 		name = strings.ToLower(input.Trim(name))
 		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
-			return nil, program.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
+			return nil, errtag.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
 				strings.Join(names, ", "))
 		}
 
@@ -109,12 +110,12 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 			span[i] = q.EdgesOf(name).Range(n)
 			switch {
 			case err != nil:
-				return nil, program.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
+				return nil, errtag.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
 			case span[i] < 0:
-				return nil, program.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
+				return nil, errtag.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
 					arg, q.EdgesOf(name)[0])
 			case span[i] < span[0]:
-				return nil, program.Usagef("%.40q: expected the lower number first", arg)
+				return nil, errtag.Usagef("%.40q: expected the lower number first", arg)
 			}
 		}
 		all[name] = span
@@ -171,7 +172,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		span, ok := typed[name]
 		answer[name] = span[0]
 		if !ok || span[0] != span[1] {
-			return program.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
+			return errtag.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
 				name, q.Texts["en"][name])
 		}
 	}

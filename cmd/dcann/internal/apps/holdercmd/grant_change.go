@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -79,7 +79,7 @@ func sayRemaining(s *program.Session, held []*holder.Grant) (names []grant.Name)
 	if len(held) == 0 {
 		return nil
 	}
-	s.Say("the company %s still has %s:", held[0].Company, render.Counted(len(held), "grant", "grants"))
+	s.Say("the company %s still has %s:", held[0].Company, text.Counted(len(held), "grant", "grants"))
 	for _, line := range holder.Briefs(held) {
 		s.Say("%s", line)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 )
 
 func short(g *holder.Grant) string { return string(g.Name[:holder.ShortName]) }
@@ -82,7 +83,7 @@ func showGrants(s *program.Session, list []*holder.Grant) error {
 	return render.ShowTable(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
 		strands := strings.Join(g.Strands, ",")
 		if len(g.Shapes) > 0 {
-			strands += " (only " + strings.Join(g.Shapes, ",") + render.After(" since ", g.Since) + ")"
+			strands += " (only " + strings.Join(g.Shapes, ",") + text.After(" since ", g.Since) + ")"
 		}
 		until := "?"
 		if !g.Expires.IsZero() {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -127,7 +128,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	}
 	attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
 	if err != nil {
-		return program.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
+		return errtag.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
 	}
 
 	l, err := p.Links.Add(ctx, attestation, opts.at)

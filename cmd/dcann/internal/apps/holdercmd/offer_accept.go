@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/apps/offers"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry"
@@ -23,7 +24,7 @@ import (
 func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.Listed, error) {
 	name := strings.ToLower(input.Token(typed))
 	if !strings.Contains(name, "@") {
-		return offers.Listed{}, program.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
+		return offers.Listed{}, errtag.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
 
 	host := new(skew.Clock)
@@ -43,7 +44,7 @@ func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.L
 	case 1:
 		return listed[0], checkOffer(s, listed[0], host)
 	}
-	return offers.Listed{}, program.Usagef(
+	return offers.Listed{}, errtag.Usagef(
 		"%d companies have the offer %s: choose one by typing ID@DID, "+
 			"where DID is the field 'companyId' in the output of dcann offer find -o json",
 		len(listed), name)

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/internal/skew"
@@ -38,7 +39,7 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	u, err := url.Parse(input.Link(flag.Value.String()))
 	isWeb := err == nil && (u.Scheme == "https" || u.Scheme == "http")
 	if !isWeb || u.Host == "" || u.User != nil {
-		return nil, program.Usagef("--wallet-url: expected https://host/")
+		return nil, errtag.Usagef("--wallet-url: expected https://host/")
 	}
 
 	transport, err := s.Network().Transport()

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // NewOwedCommand returns dcann owed.
@@ -54,7 +55,7 @@ func runOwed(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 		render.WriteTable(w, statement.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l debts.Line) []string {
 			return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10),
 				strconv.FormatInt(l.Accesses, 10),
-				l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:holder.ShortName])}
+				l.Owed + text.After(" ", l.Promise.Currency), string(l.Grant[:holder.ShortName])}
 		})
 		for _, t := range statement.Totals {
 			_ = program.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed,

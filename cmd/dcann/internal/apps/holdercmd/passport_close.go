@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -35,7 +36,7 @@ dcann passport erase.`,
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if opts.out == "-" || opts.out == "" {
-				return program.Usagef("--out: expected the name of a file")
+				return errtag.Usagef("--out: expected the name of a file")
 			}
 			return opts.withDevice(c.Context(), func(dev *holder.Device) error {
 				return runPassportClose(c.Context(), opts, dev)

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 )
 
 type strandMoveOptions struct {
@@ -94,19 +96,19 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	unfitForList := named || opts.cancel || opts.move.Abandon
 	switch {
 	case rescue && (unfitForRescue || opts.move.KeepDeleted):
-		return nil, program.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
+		return nil, errtag.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
 	case !rescue && opts.grants != nil:
-		return nil, program.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
+		return nil, errtag.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
 	case opts.list && unfitForList:
-		return nil, program.Usagef("--list cannot be used with --to, --cancel or --abandon")
+		return nil, errtag.Usagef("--list cannot be used with --to, --cancel or --abandon")
 	case opts.move.Finish && (opts.list || opts.cancel):
-		return nil, program.Usagef("--finish cannot be used with --list or --cancel")
+		return nil, errtag.Usagef("--finish cannot be used with --list or --cancel")
 	case opts.list:
 		return runListMoves, err
 	case opts.cancel:
 		return runCancelMove, err
 	case !named:
-		return nil, program.Usagef("%s needs --to: see %[1]s --help", c.CommandPath())
+		return nil, errtag.Usagef("%s needs --to: see %[1]s --help", c.CommandPath())
 	case rescue:
 		return runMoveFromCopy, err
 	}
@@ -132,8 +134,8 @@ func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Pas
 
 func (opts *strandMoveOptions) report(result any, moved holder.Moved) error {
 	return opts.session.Did(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
-		render.Counted(len(moved.Strands), "strand", "strands"),
-		render.Counted(len(moved.Grants), "grant", "grants"))
+		text.Counted(len(moved.Strands), "strand", "strands"),
+		text.Counted(len(moved.Grants), "grant", "grants"))
 }
 
 func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
@@ -154,7 +156,7 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 	if failed != nil && all == nil {
 		return failed
 	}
-	return errors.Join(failed, opts.session.Did(all, "cancelled %s", render.Counted(len(all), "move", "moves")))
+	return errors.Join(failed, opts.session.Did(all, "cancelled %s", text.Counted(len(all), "move", "moves")))
 }
 
 func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {

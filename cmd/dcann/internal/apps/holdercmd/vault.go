@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/vault"
@@ -236,7 +237,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 		var err error
 		sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at)))
 		if err != nil || opts.version != "" {
-			return program.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
+			return errtag.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
 				"--at cannot be used with --version", opts.at)
 		}
 		if time.Since(sel.At) > 4*24*time.Hour {

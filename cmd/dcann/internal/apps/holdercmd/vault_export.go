@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 )
 
 func newVaultExportCommand(s *program.Session) *cobra.Command {
@@ -73,8 +73,8 @@ func showProgress(s *program.Session, of *holder.Exports) {
 }
 
 func contentInWords(c *holder.Copy) string {
-	return fmt.Sprintf("%s has %s of %s, and %s", c.File, render.Counted(c.Files, "file", "files"),
-		render.Counted(c.Strands, "strand", "strands"), render.Counted(c.Grants, "grant", "grants"))
+	return fmt.Sprintf("%s has %s of %s, and %s", c.File, text.Counted(c.Files, "file", "files"),
+		text.Counted(c.Strands, "strand", "strands"), text.Counted(c.Grants, "grant", "grants"))
 }
 
 // copyInWords says how old her last copy is.

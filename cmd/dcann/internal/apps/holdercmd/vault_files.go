@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -53,7 +53,7 @@ type batch struct {
 
 // run calls copy for each file. A fault of one file is reported, and the others go on. Any other error ends the batch.
 func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) error) error {
-	what := render.Counted(len(b.files), "file", "files")
+	what := text.Counted(len(b.files), "file", "files")
 	if len(b.files) == 1 {
 		what = b.files[0].Name
 	}
@@ -162,11 +162,11 @@ func (b *batch) finish(verb string) error {
 	}
 
 	if unnamed {
-		b.say("%s %s; %d unchanged", verb, render.Counted(len(views)-skipped, "file", "files"), skipped)
+		b.say("%s %s; %d unchanged", verb, text.Counted(len(views)-skipped, "file", "files"), skipped)
 	}
 	err := b.session.Show(views, func(io.Writer) {})
 	if b.left > 0 {
-		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", render.Counted(b.left, "file is", "files are")))
+		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", text.Counted(b.left, "file is", "files are")))
 	}
 	return err
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/outfile"
 	"github.com/dcann/dcann/registry/grant"
@@ -76,7 +77,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		opts.out = ""
 	}
 	if folder && opts.out == "" {
-		return program.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
+		return errtag.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
 			strand)
 	}
 
@@ -112,7 +113,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	view := fileView{Strand: strand, Name: name, File: target}
 	if refusal := opts.session.MayOverwrite(target, opts.replace); refusal != nil && existing == outfile.Replace {
 		if view.Skipped, err = hasContent(target, file); !view.Skipped {
-			return cmp.Or(err, program.Usage(refusal))
+			return cmp.Or(err, errtag.Usage(refusal))
 		}
 		return opts.session.Did(view, "%s is unchanged", target)
 	}
@@ -153,7 +154,7 @@ func targetOf(out, name string) (string, outfile.Existing, error) {
 	case err != nil || info.Mode().IsRegular():
 		return out, outfile.Replace, nil
 	case !info.IsDir():
-		return "", outfile.Refuse, program.Usagef("--out %s is not a regular file: omit --out and redirect the output", out)
+		return "", outfile.Refuse, errtag.Usagef("--out %s is not a regular file: omit --out and redirect the output", out)
 	case !hostfs.ValidName(name):
 		return "", outfile.Refuse, fmt.Errorf("cannot write %s: %w", name, errNameInvalid)
 	}
@@ -197,10 +198,10 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	}
 
 	if err := os.MkdirAll(out, 0o700); err != nil {
-		return program.Usagef("--out: %w", err)
+		return errtag.Usagef("--out: %w", err)
 	}
 	if d.out.Root, err = os.OpenRoot(out); err != nil {
-		return program.Usagef("--out: %w", err)
+		return errtag.Usagef("--out: %w", err)
 	}
 	defer d.out.Close()
 

@@ -18,8 +18,9 @@ import (
 	"github.com/dcann/dcann/apps/holder"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -73,7 +74,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 	u := &uploads{batch: batch{session: opts.session}, strand: strand, replace: opts.replace, taken: map[string]bool{}}
 	for _, file := range opts.files {
 		if err := u.plan(name, file); err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 	}
 
@@ -113,7 +114,7 @@ type uploads struct {
 func (u *uploads) plan(name, file string) error {
 	if name == "" || strings.HasSuffix(name, "/") {
 		if file == "-" {
-			return program.Usagef("a file read from standard input needs a name: expected %s/%sNAME", u.strand, name)
+			return errtag.Usagef("a file read from standard input needs a name: expected %s/%sNAME", u.strand, name)
 		}
 		if base := filepath.Base(file); base != "." && base != ".." && base != string(filepath.Separator) {
 			name += base
@@ -175,7 +176,7 @@ func (u *uploads) planEntry(t *transfer, e fs.DirEntry) error {
 func (u *uploads) add(t *transfer) error {
 	key := norm.NFC.String(t.Name)
 	if u.taken[key] {
-		return program.Usagef("two files would both be stored as %s/%s: to store several files, end the destination with a slash, "+
+		return errtag.Usagef("two files would both be stored as %s/%s: to store several files, end the destination with a slash, "+
 			"and make sure that their names differ",
 			t.Strand, t.Name)
 	}
@@ -264,7 +265,7 @@ func (u *uploads) confirmOverwriting(ctx context.Context) error {
 
 	first := u.files[slices.IndexFunc(u.files, func(t *transfer) bool { return stored[t].Name != "" })]
 	return cli.ConfirmLoss(ctx, u.session, "this overwrites %s, starting with %s/%s. The vault keeps no old versions",
-		render.Counted(len(stored), "file", "files"), u.strand, first.Name)
+		text.Counted(len(stored), "file", "files"), u.strand, first.Name)
 }
 
 func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
@@ -272,7 +273,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 	if t.File != "-" {
 		file, err := os.Open(t.File)
 		if err != nil {
-			return fileError{program.Usage(err)}
+			return fileError{errtag.Usage(err)}
 		}
 		defer file.Close()
 		from = sourceOf(file)
@@ -286,7 +287,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 	}
 	if up.Size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
 		if up.SHA256, err = from.digest(); err != nil {
-			return fileError{program.Usage(err)}
+			return fileError{errtag.Usage(err)}
 		}
 		t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged
 		if t.Skipped {

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"io"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -29,11 +29,11 @@ func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *sour
 	}
 	content, err := from.peek()
 	if err != nil {
-		return fileError{program.Usage(err)}
+		return fileError{errtag.Usage(err)}
 	}
 	offered, err := recordIDs(name, content)
 	if err != nil {
-		return fileError{program.Usage(err)}
+		return fileError{errtag.Usage(err)}
 	}
 
 	for id := range offered {
@@ -42,9 +42,9 @@ func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *sour
 	if len(lacking) == 0 {
 		return nil
 	}
-	return fileError{program.Usagef("the upload lacks %s of the stored file. To keep both, run "+
+	return fileError{errtag.Usagef("the upload lacks %s of the stored file. To keep both, run "+
 		"dcann vault get %s/%[3]s/ --out FOLDER/%[3]s --replace, repeat the import with --out FOLDER, and upload that. "+
-		"To delete the stored records, add --replace", render.Counted(len(lacking), "record", "records"), u.strand, name.Shape)}
+		"To delete the stored records, add --replace", text.Counted(len(lacking), "record", "records"), u.strand, name.Shape)}
 }
 
 // storedIDs returns the IDs in a file of the vault. A damaged file has none, so that an upload can repair it.

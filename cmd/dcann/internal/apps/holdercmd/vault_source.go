@@ -9,7 +9,7 @@ import (
 	"os"
 	"sync/atomic"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -48,7 +48,7 @@ func (s *source) Read(p []byte) (int, error) {
 	n, err := s.reader.Read(p)
 	s.offset += int64(n)
 	if err != nil && err != io.EOF {
-		return 0, s.fail(fileError{program.Usagef("the file cannot be read on this machine: %w", err)})
+		return 0, s.fail(fileError{errtag.Usagef("the file cannot be read on this machine: %w", err)})
 	}
 
 	atEnd := err == io.EOF || s.offset >= s.size()

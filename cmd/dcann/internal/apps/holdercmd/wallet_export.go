@@ -12,8 +12,9 @@ import (
 	"github.com/dcann/dcann/apps/holder/archive"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // exported is the result of dcann wallet export and import.
@@ -58,7 +59,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		return cli.ErrNoWallet
 	}
 	if opts.file == program.Stdout && opts.session.PrintsToTerminal() {
-		return program.Usagef("an export is not for a terminal: name a file, or send standard output to a file or a pipe")
+		return errtag.Usagef("an export is not for a terminal: name a file, or send standard output to a file or a pipe")
 	}
 	if err := opts.session.RefusePassphrase("leave out --no-passphrase"); err != nil && opts.plain {
 		return err
@@ -80,11 +81,11 @@ func runWalletExport(opts *walletExportOptions) error {
 		care = "It is not sealed: whoever reads it has your keys"
 	}
 	if opts.file == program.Stdout { // with -o json too, nothing may follow the export there
-		opts.session.Say("exported %s of %s. %s", render.Counted(files, "file", "files"), opts.session.Wallet, care)
+		opts.session.Say("exported %s of %s. %s", text.Counted(files, "file", "files"), opts.session.Wallet, care)
 		return nil
 	}
 	v := exported{opts.file, string(opts.session.Wallet), files, !opts.plain}
-	return opts.session.Did(v, "%s has %s of %s. %s", v.File, render.Counted(files, "file", "files"), v.Wallet, care)
+	return opts.session.Did(v, "%s has %s of %s. %s", v.File, text.Counted(files, "file", "files"), v.Wallet, care)
 }
 
 func seal(s *program.Session, content []byte) ([]byte, error) {
@@ -130,7 +131,7 @@ func runWalletImport(opts *walletImportOptions) error {
 		return program.ConfigError(err)
 	}
 	return opts.session.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
-		render.Counted(v.Files, "file", "files"))
+		text.Counted(v.Files, "file", "files"))
 }
 
 func importWallet(s *program.Session, file string) (v exported, err error) {
@@ -145,7 +146,7 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 	v = exported{File: file, Wallet: string(s.Wallet), Sealed: sealed}
 	if v.Sealed {
 		if content, err = s.Keyring().Unseal(file, content); err != nil {
-			return v, program.Usage(fmt.Errorf("%s: %w", file, err))
+			return v, errtag.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}
 	v.Files, err = archive.Import(s.Wallet, content)
@@ -159,7 +160,7 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 	if file != "-" {
 		f, err := os.Open(file)
 		if err != nil {
-			return nil, false, program.Usage(err)
+			return nil, false, errtag.Usage(err)
 		}
 		defer f.Close()
 		in = f
@@ -168,7 +169,7 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 	r := bufio.NewReaderSize(in, keyfile.MaxBytes)
 	start, err := r.Peek(keyfile.MaxBytes)
 	if err != nil && err != io.EOF {
-		return nil, false, program.Usage(err)
+		return nil, false, errtag.Usage(err)
 	}
 	_, err = keyfile.Parse(start)
 	sealed = errors.Is(err, keyfile.ErrSealed)
@@ -178,7 +179,7 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 		}
 	}
 	if info, err := os.Stat(file); err == nil && file != "-" && info.Size() > limit {
-		return nil, false, program.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
+		return nil, false, errtag.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
 			file, program.ByteCount(info.Size()),
 			program.ByteCount(limit))
 	}

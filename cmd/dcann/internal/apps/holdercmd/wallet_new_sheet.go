@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/apps/holder/sheet"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -18,20 +19,20 @@ import (
 func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	switch {
 	case !replaces && opts.lostSheet:
-		return program.Usagef("--lost-sheet needs --new-sheet FILE, the file for the sheet that replaces the lost one")
+		return errtag.Usagef("--lost-sheet needs --new-sheet FILE, the file for the sheet that replaces the lost one")
 	case !replaces && opts.abandon:
-		return program.Usagef("--abandon needs --new-sheet FILE, the file for the sheet that replaces the abandoned one")
+		return errtag.Usagef("--abandon needs --new-sheet FILE, the file for the sheet that replaces the abandoned one")
 	case !replaces:
 		return nil
 	case opts.newSheet == "":
-		return program.Usagef("--new-sheet needs the name of a file, so that the sheet is saved before it replaces the old one")
+		return errtag.Usagef("--new-sheet needs the name of a file, so that the sheet is saved before it replaces the old one")
 	case opts.keyFile != "":
-		return program.Usagef("--new-sheet does not go with --key: to replace a key file, use dcann passport rotate")
+		return errtag.Usagef("--new-sheet does not go with --key: to replace a key file, use dcann passport rotate")
 	case opts.lostSheet && (opts.arg != "" || opts.undo != "" || opts.claim.KeepKeys):
-		return program.Usagef("--lost-sheet takes no SHEET, --undo or --keep-keys: it signs with this device, and keeps all " +
+		return errtag.Usagef("--lost-sheet takes no SHEET, --undo or --keep-keys: it signs with this device, and keeps all " +
 			"other keys. If you still have the sheet, leave out --lost-sheet")
 	case opts.claim.KeepKeys:
-		return program.Usagef("--new-sheet does not go with --keep-keys, because whoever saw the old sheet may have added a device. " +
+		return errtag.Usagef("--new-sheet does not go with --keep-keys, because whoever saw the old sheet may have added a device. " +
 			"Add your other devices afterwards, with the new sheet")
 	}
 	return nil
@@ -53,17 +54,17 @@ func openNewSheet(s *program.Session, file string) (*holder.NewSheet, error) {
 	text, err := program.ReadAtMost(file, sheet.MaxBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := program.NewFile.Check(file); err != nil {
-			return nil, program.Usagef("--new-sheet: %w", err)
+			return nil, errtag.Usagef("--new-sheet: %w", err)
 		}
 		return next, nil
 	}
 	if err != nil {
-		return nil, program.Usagef("--new-sheet: %w", err)
+		return nil, errtag.Usagef("--new-sheet: %w", err)
 	}
 
 	saved, err := sheet.Parse(text)
 	if err != nil {
-		return nil, program.Usagef("--new-sheet %s exists, and is never written over. It is not a whole recovery sheet (%v): "+
+		return nil, errtag.Usagef("--new-sheet %s exists, and is never written over. It is not a whole recovery sheet (%v): "+
 			"correct it, or name another file", file, err)
 	}
 	next.Saved = &saved

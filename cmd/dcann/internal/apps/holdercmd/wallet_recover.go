@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -150,7 +151,7 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg,
 	} else {
 		text, err = program.ReadAtMost(arg, sheet.MaxBytes)
 		if errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
-			err = program.Usagef("there is no such file. To type the words of your recovery sheet, " +
+			err = errtag.Usagef("there is no such file. To type the words of your recovery sheet, " +
 				"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
 		}
 	}
@@ -191,7 +192,7 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 	case undo == "":
 		return holder.Undo{}, errUndoNeeded(opts, changes)
 	case !slices.ContainsFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo }):
-		return holder.Undo{}, program.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
+		return holder.Undo{}, errtag.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
 	return holder.Undo{From: registry.OpID(undo)}, nil
 }
@@ -211,7 +212,7 @@ func errUndoNeeded(opts *walletRecoverOptions, changes []holder.Change) error {
 	}
 	s.Say("to keep all the changes: %s", cli.CommandLine(slices.Concat(s.Args, []string{"--undo", "none"})))
 
-	return program.Usagef("the passport has recent changes, and only you know which are yours: use --undo to name the first one " +
+	return errtag.Usagef("the passport has recent changes, and only you know which are yours: use --undo to name the first one " +
 		"that was not. --undo none makes all of them final, including a thief's")
 }
 
@@ -225,7 +226,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		s.Say("operation %s and all later operations were undone. To see whether files were deleted, run dcann vault ls --deleted",
 			done.Undone)
 	}
-	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
+	s.Say("this wallet has the passport now, with %s", text.Counted(len(done.Strands), "strand", "strands"))
 	if done.NewSheet != nil {
 		sayHowToKeep(s, done.NewSheet)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 )
@@ -52,12 +53,12 @@ func newWishAddCommand(s *program.Session) *cobra.Command {
 func runWishAdd(opts *wishAddOptions) error {
 	wish, err := offers.NewWish(opts.text, input.Trim(opts.until), opts.session.Now())
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return changeWishes(opts.session, func(all []offers.Wish) ([]offers.Wish, error) {
 		all = slices.DeleteFunc(all, func(old offers.Wish) bool { return strings.EqualFold(old.Text, wish.Text) })
 		if len(all) >= offers.MaxWishes {
-			return nil, program.Usagef("you can have at most %d wishes: remove one with dcann wish rm", offers.MaxWishes)
+			return nil, errtag.Usagef("you can have at most %d wishes: remove one with dcann wish rm", offers.MaxWishes)
 		}
 		return append(all, wish), nil
 	})

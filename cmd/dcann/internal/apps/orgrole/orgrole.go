@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/boltdb"
 	"github.com/dcann/dcann/apps/storage/postgres"
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/setting"
@@ -62,7 +62,7 @@ func (r *role) Check(s *settings.Settings) error {
 func (r *role) Load(s *settings.Settings) error {
 	err := r.Role.Load(s)
 	if err != nil && r.proved {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 // unless the setting is malformed.
 func RemoteError(flag string, err error) error {
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
-		return program.Usagef("%s: %v", flag, err)
+		return errtag.Usagef("%s: %v", flag, err)
 	}
 	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
 }

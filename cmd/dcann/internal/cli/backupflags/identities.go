@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -28,11 +29,11 @@ func (files *Identities) AddTo(c *cobra.Command) {
 func (files Identities) Input(s *program.Session, where settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
 		if settings.IsAgeSecret(path) {
-			return nil, program.Usagef("--identity is a secret key: expected the name of a file that has the key")
+			return nil, errtag.Usagef("--identity is a secret key: expected the name of a file that has the key")
 		}
 		identities, err := readIdentities(s, path)
 		if err != nil {
-			return nil, program.Usagef("--identity %s: %w", path, err)
+			return nil, errtag.Usagef("--identity %s: %w", path, err)
 		}
 		return identities, nil
 	}

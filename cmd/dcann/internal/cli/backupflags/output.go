@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/s3"
 )
@@ -90,7 +91,7 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 		o.Dir = cmp.Or(where.Dir, o.defaultDir)
 	}
 	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // no message may repeat it: it can have a key
-		return program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+		return errtag.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
 	}
 
 	needsDir := c.Flags().Changed("keep") || c.Flags().Changed("min-free")
@@ -99,23 +100,23 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 
 	switch {
 	case o.To == "" && o.Dir == "":
-		return program.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
+		return errtag.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
 	case o.To != "" && o.Dir != "":
-		return program.Usagef("--to and --dir both say where the backup goes: give one of them")
+		return errtag.Usagef("--to and --dir both say where the backup goes: give one of them")
 	case s3.IsURL(o.To):
-		return program.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
+		return errtag.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
 	case needsDir && o.Dir == "":
-		return program.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
+		return errtag.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
 	case o.Keep < 0:
-		return program.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.Keep)
+		return errtag.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.Keep)
 	case scheduled && o.Dir == "":
-		return program.Usagef("--every works only with --dir: give it in place of --to")
+		return errtag.Usagef("--every works only with --dir: give it in place of --to")
 	case scheduled && o.Every < time.Second:
-		return program.Usagef("--every is %s: expected at least 1s", o.Every)
+		return errtag.Usagef("--every is %s: expected at least 1s", o.Every)
 	case incremental && !scheduled:
-		return program.Usagef("--%s works only with --every, such as --every 24h", o.incrementalFlag)
+		return errtag.Usagef("--%s works only with --every, such as --every 24h", o.incrementalFlag)
 	case incremental && o.IncrementalEvery < time.Second:
-		return program.Usagef("--%s is %s: expected at least 1s", o.incrementalFlag, o.IncrementalEvery)
+		return errtag.Usagef("--%s is %s: expected at least 1s", o.incrementalFlag, o.IncrementalEvery)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 )
 
@@ -80,11 +81,11 @@ func (r *Restore) Begin(s *program.Session) error {
 
 	switch {
 	case r.Rehearsal.Unattended && (!r.Rehearsing || f.Changed("plan")):
-		return program.Usagef("--unattended works only with --rehearse, and without --plan")
+		return errtag.Usagef("--unattended works only with --rehearse, and without --plan")
 	case !r.Rehearsal.Unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
-		return program.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
+		return errtag.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
 	case f.Changed("max-age") && r.Rehearsal.MaxAge <= 0:
-		return program.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.Rehearsal.MaxAge)
+		return errtag.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.Rehearsal.MaxAge)
 	}
 	return nil
 }
@@ -98,15 +99,15 @@ func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
 
 	switch {
 	case len(args) == 0 && where.Dir == "":
-		return program.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
+		return errtag.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
 	case len(args) == 0:
 		r.Destination = where.Dir
 	case args[0] == "":
-		return program.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
+		return errtag.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
 	case backups.IsDestination(args[0]):
 		r.Destination = args[0]
 	case r.PlanOnly && !r.PlansNamed:
-		return program.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
+		return errtag.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
 	default:
 		r.File = args[0]
 	}
@@ -139,7 +140,7 @@ func TimeFlag(c program.Command, name string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, program.Usagef("--%s is %q: expected a date, a time and its zone, "+
+	return time.Time{}, errtag.Usagef("--%s is %q: expected a date, a time and its zone, "+
 		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", name, flag.Value)
 }
 

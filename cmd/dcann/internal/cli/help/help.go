@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // Install gives a complete command tree its help and its aliases.
@@ -53,7 +53,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
 			if err != nil || len(rest) > 0 {
-				return program.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.NearCommand(c, rest))
+				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.NearCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()
 			return c.Help()

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/registry"
@@ -105,14 +106,14 @@ func Open(s *program.Session, args []string, flags Flags) (*Reader, error) {
 	l := &Reader{session: s, column: flags.column, Args: args, ended: true}
 	for _, arg := range args {
 		if _, err := os.Stat(arg); err != nil && arg != "-" && IsList(arg) {
-			return nil, program.Usagef("%s: %w", arg, errors.Unwrap(err))
+			return nil, errtag.Usagef("%s: %w", arg, errors.Unwrap(err))
 		}
 	}
 
 	if IsList(args[0]) {
 		if err := l.begin(); err != nil {
 			l.Close()
-			return nil, program.Usagef("%s: %v", l.Name, err)
+			return nil, errtag.Usagef("%s: %v", l.Name, err)
 		}
 	}
 	return l, nil

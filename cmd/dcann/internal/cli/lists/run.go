@@ -13,8 +13,9 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -60,7 +61,7 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 		out = ""
 	}
 	if err := r.begin(out); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	err := r.answerAll(ctx)
@@ -69,7 +70,7 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 		err = program.LookupError(err)
 	}
 	if err == nil && r.answered == 0 { // usually the export that makes the list has failed, so an earlier result stays
-		err = program.Usagef("%s is empty: it has no identifiers", l.Name)
+		err = errtag.Usagef("%s is empty: it has no identifiers", l.Name)
 	}
 
 	if r.file != nil {
@@ -91,7 +92,7 @@ func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job
 			l.Name, l.Table.Guessed())
 	}
 	if r.file != nil {
-		s.Say("%s has %s", out, render.Counted(r.answered, "answer", "answers"))
+		s.Say("%s has %s", out, text.Counted(r.answered, "answer", "answers"))
 	}
 	return r.failure()
 }
@@ -129,7 +130,7 @@ func (r *listing) begin(out string) error {
 		return nil
 	}
 	if r.onTerminal() {
-		r.csv.Escape = program.Visible
+		r.csv.Escape = text.Visible
 	} else {
 		_, _ = r.out.WriteString(table.BOM) // Flush returns the error
 	}
@@ -139,7 +140,7 @@ func (r *listing) begin(out string) error {
 // controls matches the characters that a terminal obeys. Tabs and line ends are a cell's own text.
 var controls = regexp.MustCompile(`[^\P{Cc}\t\r\n]`)
 
-func withoutControls(cell string) string { return controls.ReplaceAllStringFunc(cell, program.Visible) }
+func withoutControls(cell string) string { return controls.ReplaceAllStringFunc(cell, text.Visible) }
 
 // openFile opens the file of --out. It resumes an interrupted run, or says why it does not.
 func (r *listing) openFile(out, task string) (err error) {
@@ -163,7 +164,7 @@ func (r *listing) openFile(out, task string) (err error) {
 		r.session.Say("starting again from the first row: %s", r.file.Discarded)
 	case r.answered > 0:
 		r.skipped.close()
-		r.session.Say("resuming after the %s saved by the run that began at %s", render.Counted(r.answered, "answer", "answers"),
+		r.session.Say("resuming after the %s saved by the run that began at %s", text.Counted(r.answered, "answer", "answers"),
 			wire.Time(registry.MillisOf(r.file.Began)))
 	}
 	return nil
@@ -247,11 +248,11 @@ func (r *listing) print(it Item, found Answer) error {
 		return PrintJSONLine(r.out, found)
 	case r.csv != nil && refusal != nil:
 		return r.csv.Write(it.Cells, slices.Concat([]string{string(refusal.Kind)}, make([]string, len(r.Columns)),
-			[]string{program.Visible(refusal.Detail)}, make([]string, len(r.LastColumns))))
+			[]string{text.Visible(refusal.Detail)}, make([]string, len(r.LastColumns))))
 	case r.csv != nil:
 		cells := r.Cells(found)
 		for i := range cells {
-			cells[i] = program.Visible(cells[i])
+			cells[i] = text.Visible(cells[i])
 		}
 		return r.csv.Write(it.Cells, cells)
 	case refusal != nil:

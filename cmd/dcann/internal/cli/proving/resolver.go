@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/node/api"
@@ -78,7 +79,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	}
 	trust, err := resolver.Pinned(file.Text, nodes...)
 	if err != nil {
-		return nil, program.Usage(err)
+		return nil, errtag.Usage(err)
 	}
 	return trust, nil
 }

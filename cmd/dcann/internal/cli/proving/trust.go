@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
@@ -43,7 +44,7 @@ func ReadTrust(path string) (wallet.Trusted, error) {
 	}
 	trust, err := proof.ParseTrust(text)
 	if err != nil {
-		return wallet.Trusted{}, program.Usagef("%s: %w", path, err)
+		return wallet.Trusted{}, errtag.Usagef("%s: %w", path, err)
 	}
 	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
 }

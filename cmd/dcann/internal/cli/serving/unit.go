@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // NewUnitCommand returns the command systemd-unit of a server. The environment does not count: a unit has none.
@@ -44,7 +45,7 @@ the user dcann, that is the default instead.`,
 		a.Env = nil
 		file, err := filepath.Abs(*config)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		u, err := k.Unit(a, file)
 		if err != nil {

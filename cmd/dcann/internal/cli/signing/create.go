@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -31,7 +31,7 @@ func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []st
 		}
 		strongest = &key
 	case strongest == nil:
-		return client.Result{}, program.Usagef("no key to sign with: give a key file in --rotation, or --key")
+		return client.Result{}, errtag.Usagef("no key to sign with: give a key file in --rotation, or --key")
 	}
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
@@ -95,7 +95,7 @@ func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) 
 	}
 
 	if !p.Session.Yes {
-		return program.Usagef("--provider %s %s, so the strand would not resolve, and nothing was signed: "+
+		return errtag.Usagef("--provider %s %s, so the strand would not resolve, and nothing was signed: "+
 			"see dcann org list --role provider. If it will become a provider later, add --yes", id, problem)
 	}
 	p.Session.Say("WARNING: --provider %s %s, so the strand will not resolve: see dcann org list --role provider", id, problem)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -34,7 +35,7 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 			s.Say(signkeys.ReusedID, id)
 		}
 		if err := wallet.AddKey(r, add.Use, id, public); err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 	}
 	return nil
@@ -63,7 +64,7 @@ type Addition struct {
 func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {
-			return program.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
+			return errtag.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
 				"a removed one does not", id)
 		}
 		if err := wallet.RemoveKey(r, id); err != nil {

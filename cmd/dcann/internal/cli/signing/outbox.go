@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -26,7 +27,7 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 	case err != nil && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && s.OutboxDir != "":
-		return nil, program.Usagef("cannot save the signed change for retries: %w: name another directory with --outbox", err)
+		return nil, errtag.Usagef("cannot save the signed change for retries: %w: name another directory with --outbox", err)
 	case err != nil:
 		s.Say("WARNING: the signed change cannot be saved for retries (%v). If no answer comes, "+
 			"check the record before you run this again. Next time, name a directory with --outbox", err)
@@ -34,7 +35,7 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 	}
 
 	if l, full := b.Letter(); full && l.Same != sub.Same {
-		unfinished := program.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.Outcome(l, b.Path()))
+		unfinished := errtag.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.Outcome(l, b.Path()))
 		return nil, errors.Join(unfinished, b.Close())
 	}
 	return b, nil

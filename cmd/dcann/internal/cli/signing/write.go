@@ -163,7 +163,7 @@ func Wallet(s *program.Session) *wallet.Wallet {
 // strand is sent with a warning.
 func unkept(s *program.Session, d registry.Disclosure, cause error) error {
 	flags := s.Command.Flags()
-	refusal := program.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
+	refusal := errtag.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
 		"name another directory with --wallet", d.Strand.ID, cause)
 	if flags.Changed("wallet") {
 		return refusal

@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 )
@@ -41,7 +41,7 @@ func (s *Flags) Given() bool { return s.id != "" || s.Provider != "" || s.path !
 // Disclosure returns the strand with a new salt. Its errors are usage errors.
 func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	if s.id == "" || s.Provider == "" || s.path == "" {
-		return registry.Disclosure{}, program.Usagef("a strand needs --id, --provider and --path")
+		return registry.Disclosure{}, errtag.Usagef("a strand needs --id, --provider and --path")
 	}
 	strand := registry.Strand{
 		ID: s.id, Provider: registry.ID(s.Provider), Path: s.path,
@@ -49,7 +49,7 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	}
 	d, err := registry.NewDisclosure(strand)
 	if err != nil {
-		return d, program.Usage(err)
+		return d, errtag.Usage(err)
 	}
 	return d, nil
 }
@@ -66,7 +66,7 @@ func (w *Which) Add(f *pflag.FlagSet) {
 // Check returns a usage error unless exactly one of the two flags is given.
 func (w *Which) Check() error {
 	if (w.ID == "") == (w.Digest == "") {
-		return program.Usagef("name the strand either by --id or by its digest, --strand, not both")
+		return errtag.Usagef("name the strand either by --id or by its digest, --strand, not both")
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -69,7 +70,7 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
 			countsInRange := f.n >= 1 && conns >= 1 && accept <= f.n
 			if !batchInRange || !countsInRange {
-				return program.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
+				return errtag.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
 					"and --accept must not exceed -n", wire.MaxBatch)
 			}
 
@@ -82,7 +83,7 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 			}
 
 			if f.file, err = os.OpenFile(ids, os.O_RDWR|os.O_CREATE, 0o644); err != nil {
-				return program.Usage(err)
+				return errtag.Usage(err)
 			}
 			defer func() { err = errors.Join(err, f.file.Close()) }()
 			return f.run(c.Context(), conns, accept)
@@ -139,7 +140,7 @@ func (f *fill) resume() (int64, error) {
 			return 0, err
 		}
 		if at == 0 && !beginsLikeIDs(block[:n]) {
-			return 0, program.Usagef("%s is not a file of identifiers, and was not changed: choose another file for --ids", f.file.Name())
+			return 0, errtag.Usagef("%s is not a file of identifiers, and was not changed: choose another file for --ids", f.file.Name())
 		}
 		if gap := bytes.IndexByte(block[:n], 0); gap >= 0 {
 			return (at + int64(gap)) / lineLen, nil

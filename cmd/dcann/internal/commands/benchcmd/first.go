@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -36,7 +37,7 @@ started, or since --since.`,
 			path := wire.PathReady
 			if id != "" {
 				if _, err := registry.ParseID(id); err != nil {
-					return program.Usagef("--id: %v", err)
+					return errtag.Usagef("--id: %v", err)
 				}
 				path = wire.PathIdentifiers + id
 			}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -81,7 +82,7 @@ Cause the fault yourself while it runs: for example, kill the leader, and leave 
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			badRate := g.readRate <= 0 || g.writeRate < 0
 			if g.writers < 1 || g.duration <= 0 || badRate {
-				return program.Usagef("a flag is out of range: --conns must be at least 1, " +
+				return errtag.Usagef("a flag is out of range: --conns must be at least 1, " +
 					"--duration and --read-rate must be above 0, and --rate must not be negative")
 			}
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"sort"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -21,13 +21,13 @@ type passports []byte
 func readBenchIDs(path string) (passports, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, program.Usage(fmt.Errorf("cannot use the file of identifiers: %w", err))
+		return nil, errtag.Usage(fmt.Errorf("cannot use the file of identifiers: %w", err))
 	}
 	if len(b) == 0 || len(b)%lineLen != 0 {
-		return nil, program.Usagef("%s: expected lines of %d characters, as dcann bench fill writes them", path, lineLen-1)
+		return nil, errtag.Usagef("%s: expected lines of %d characters, as dcann bench fill writes them", path, lineLen-1)
 	}
 	if _, err := registry.ParseID(string(b[:lineLen-1])); err != nil {
-		return nil, program.Usagef("%s: line 1: %v", path, err)
+		return nil, errtag.Usagef("%s: line 1: %v", path, err)
 	}
 	return b, nil
 }
@@ -60,7 +60,7 @@ func newPicker(dist string, n, worker int) (*picker, error) {
 		p.sums = zipfSums(p.n)
 		return p, nil
 	}
-	return nil, program.Usagef("--dist %q: expected %s or %s", dist, zipf, uniform)
+	return nil, errtag.Usagef("--dist %q: expected %s or %s", dist, zipf, uniform)
 }
 
 func zipfSums(n int) []float64 {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -38,7 +39,7 @@ func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*
 	p := &population{seed: f.seed, country: registry.Country(f.country), provider: registry.ID(f.provider)}
 	if f.provider != "" {
 		if _, err := registry.ParseID(f.provider); err != nil {
-			return nil, program.Usagef("--provider: %v", err)
+			return nil, errtag.Usagef("--provider: %v", err)
 		}
 	}
 	if f.provider != "" && f.country != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -56,7 +57,7 @@ func newBatchCommand(a *program.Session) *cobra.Command {
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if size < 1 {
-				return program.Usagef("--size %d: expected at least 1", size)
+				return errtag.Usagef("--size %d: expected at least 1", size)
 			}
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
 				return &batchWorker{target: t, ids: ids, pick: pick, size: size}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 func newSpreadCommand(a *program.Session) *cobra.Command {
@@ -33,7 +34,7 @@ queue of operations. The results are totals for all nodes.`,
 				return err
 			}
 			if f.conns < len(targets) {
-				return program.Usagef("--conns %d is too low: each of the %d nodes needs a connection", f.conns, len(targets))
+				return errtag.Usagef("--conns %d is too low: each of the %d nodes needs a connection", f.conns, len(targets))
 			}
 
 			if !c.Flags().Changed("seed") {
@@ -68,7 +69,7 @@ queue of operations. The results are totals for all nodes.`,
 // newTargets parses the base URLs of one or more nodes.
 func newTargets(a *program.Session, urls []string) ([]host, error) {
 	if len(urls) == 0 {
-		return nil, program.Usagef("the base URL of at least one node is required")
+		return nil, errtag.Usagef("the base URL of at least one node is required")
 	}
 	targets := make([]host, len(urls))
 	for i, url := range urls {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/state"
 )
@@ -79,7 +80,7 @@ func stateUnder(data string) string {
 // measureData locks the data directory as a node does, because opening the state writes to it.
 func measureData(ctx context.Context, data string, compact bool, log *slog.Logger) (*storeReport, error) {
 	if _, err := os.Stat(stateUnder(data)); err != nil {
-		return nil, program.Usage(fmt.Errorf("--data: %w", err))
+		return nil, errtag.Usage(fmt.Errorf("--data: %w", err))
 	}
 
 	lock, err := service.LockDir(data, log)

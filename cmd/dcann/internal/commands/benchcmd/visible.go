@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -99,7 +100,7 @@ endpoint disappears or reappears.`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if count < 1 || v.patience <= 0 {
-				return program.Usagef("--count must be at least 1, and --patience above 0")
+				return errtag.Usagef("--count must be at least 1, and --patience above 0")
 			}
 
 			if v.nodes, err = newTargets(a, nodes); err != nil {

@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // NewCommand returns dcann config. A file that fits several kinds equally is taken for the first.
@@ -60,7 +62,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 		if i := slices.Index(names, name); i >= 0 {
 			kinds = kinds[i : i+1]
 		} else if name != "" {
-			return program.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
+			return errtag.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
 		}
 		return checkFiles(a, kinds, files, show)
 	}
@@ -92,7 +94,7 @@ func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show 
 			}
 			_ = program.PrintLine(w, "%s: %s%s", c.File, verdict, forKind(c.Server))
 			for _, problem := range c.Problems {
-				fmt.Fprintln(w, " ", program.Visible(problem))
+				fmt.Fprintln(w, " ", text.Visible(problem))
 			}
 			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s settings.Setting) []string {
 				return []string{"  " + s.Name, s.From, s.Value}
@@ -104,9 +106,9 @@ func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show 
 	case err != nil || wrong == 0:
 		return err
 	case wrong == 1:
-		return program.Usagef("1 file is invalid")
+		return errtag.Usagef("1 file is invalid")
 	}
-	return program.Usagef("%d files are invalid", wrong)
+	return errtag.Usagef("%d files are invalid", wrong)
 }
 
 // forKind returns " for a gate" and the like, or "" for no name.

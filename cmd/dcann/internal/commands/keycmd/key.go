@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -60,7 +61,7 @@ func runShow(s *program.Session, name string) error {
 		key, err = s.Keyring().Unsealed(key)
 	}
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return showKey(s, key)
 }
@@ -88,7 +89,7 @@ func runList(s *program.Session) error {
 		file, _ := s.Wallet.KeyFile(name)
 		key, err := program.PeekKey(file)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		views[name] = viewOf(key)
 		rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "sealed: dcann key show opens it")})

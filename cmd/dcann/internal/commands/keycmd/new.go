@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -52,10 +53,10 @@ func runNew(opts *newOptions) error {
 	s := opts.session
 	file := opts.out
 	if opts.alg != string(jws.Ed25519) && opts.alg != string(jws.ES256) {
-		return program.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
+		return errtag.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
 	}
 	if (opts.out == "") == (opts.name == "") {
-		return program.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
+		return errtag.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
 			"--name saves the key in your wallet directory")
 	}
 	if err := s.RefusePassphrase("add --seal"); err != nil && !opts.seal {
@@ -75,7 +76,7 @@ func runNew(opts *newOptions) error {
 		err = wallet.CreateKey(file, key)
 	}
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	s.Say("wrote the private key to %s: keep it safe, since it cannot be recovered", file)

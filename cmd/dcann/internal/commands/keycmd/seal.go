@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
 )
@@ -49,7 +50,7 @@ func runSeal(opts *sealOptions) error {
 	s := opts.session
 	keys, sealed, err := openToRewrite(s, opts.keys)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	passphrase, err := s.Keyring().NewPassphrase(opts.newPassphraseFile, sealed)
 	if err != nil {
@@ -76,7 +77,7 @@ func newUnsealCommand(s *program.Session) *cobra.Command {
 func runUnseal(s *program.Session, names []string) error {
 	keys, _, err := openToRewrite(s, names)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return rewriteKeys(s, keys, "took the passphrase off", func(k *program.KeyFile) ([]byte, error) {
 		k.Sealed = false

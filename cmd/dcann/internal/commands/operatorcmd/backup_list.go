@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/s3"
 )
 
@@ -75,7 +76,7 @@ func settingsToRead(a *program.Session, c *cobra.Command, args []string) (settin
 
 func runBackupList(ctx context.Context, a *program.Session, o backupListOptions, where settings.BackupSettings) error {
 	if where.Dir == "" {
-		return program.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
+		return errtag.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
 	}
 	in := backups.Input{Env: backupflags.Env(a, where)}
 	defer in.Close()

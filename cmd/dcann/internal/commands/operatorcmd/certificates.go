@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -43,7 +44,7 @@ every node has loaded its new files, and you can take the next step.`,
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if dir != "" && (node.file != "" || node.admin != "") {
-			return program.Usagef("--dir asks no node: leave out --config and --admin, or --dir")
+			return errtag.Usagef("--dir asks no node: leave out --config and --admin, or --dir")
 		}
 		if dir != "" {
 			return showStoredCertificates(a, dir)
@@ -62,7 +63,7 @@ every node has loaded its new files, and you can take the next step.`,
 func nodeFilesIn(dir string) ([]string, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
 	if err != nil || len(paths) == 0 {
-		return nil, program.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
+		return nil, errtag.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
 			dir, nodeFile)
 	}
 	return paths, nil
@@ -82,7 +83,7 @@ func showStoredCertificates(a *program.Session, dir string) error {
 		}
 		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.Certificate()
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		stored[c.Name] = wire.NodeCertificate(certificate)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -54,7 +55,7 @@ If a wrong clock has left registry time in the future, the check also lists the 
 	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
 		if c.Flags().Changed("without") {
 			if full {
-				return program.Usagef("--without reads no rows: give either --without or --full")
+				return errtag.Usagef("--without reads no rows: give either --without or --full")
 			}
 			return runCheckWithout(ctx, op, without)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -84,7 +85,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 		if c.Name() == "status" {
 			fromOutside = ". From another machine, dcann health URL,URL,… shows which nodes are ready"
 		}
-		return nil, program.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
+		return nil, errtag.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
 			c.CommandPath(), fromOutside)
 	}
 	config, backups, err := nodeconfig.SettingsOf(a, o.file)
@@ -96,7 +97,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 	op.name = config.Name
 	op.Address = cmp.Or(o.admin, config.Admin, "unix:"+filepath.Join(config.Data, "admin.sock"))
 	if op.Address == node.AdminOff {
-		return nil, program.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin address", o.file, config.Admin)
+		return nil, errtag.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin address", o.file, config.Admin)
 	}
 	if !strings.HasPrefix(op.Address, "unix:") {
 		op.Token = func() (string, error) { return readToken(filepath.Join(config.Data, node.AdminTokenFile), op.Address) }
@@ -118,7 +119,7 @@ func checkOperator(address string) error {
 		return nil
 	}
 	if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
-		return program.Usagef("--admin is %q: expected unix:PATH or host:port", address)
+		return errtag.Usagef("--admin is %q: expected unix:PATH or host:port", address)
 	}
 	return nil
 }
@@ -140,7 +141,7 @@ func readToken(file, address string) (string, error) {
 		return "", registry.Errorf(registry.Unavailable, "the token for the admin address %s is missing: %v: "+
 			"has the node been started with these settings?", address, err)
 	case err != nil:
-		return "", program.Usagef("cannot read the token for the admin address %s: %w: "+
+		return "", errtag.Usagef("cannot read the token for the admin address %s: %w: "+
 			"run this as the user that the node runs as", address, err)
 	}
 	return strings.TrimSpace(string(token)), nil

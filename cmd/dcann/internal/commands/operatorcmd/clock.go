@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -42,7 +43,7 @@ by more than 5 s.`,
 
 		return a.Show(r, func(w io.Writer) {
 			_ = program.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
-				r.Time.Format(time.RFC3339), program.Visible(r.Node))
+				r.Time.Format(time.RFC3339), text.Visible(r.Node))
 			if r.Doubt == "" {
 				_ = program.PrintLine(w, "nothing spoke against it")
 			}
@@ -60,7 +61,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 
 	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
 	_ = program.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
-		ahead, program.Visible(r.Node), r.Time.Format(time.RFC3339))
+		ahead, text.Visible(r.Node), r.Time.Format(time.RFC3339))
 	if r.Count == 0 {
 		_ = program.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
 		return
@@ -70,7 +71,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")
 	for _, e := range r.Written {
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, program.Visible(e.Type), program.Visible(program.About(e)))
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, text.Visible(e.Type), text.Visible(program.About(e)))
 	}
 	_ = t.Flush()
 	if more := r.Count - uint64(len(r.Written)); more > 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
@@ -101,7 +102,7 @@ zone. The command works offline.`,
 func (i *countryInit) run(s *program.Session) error {
 	dir, err := filepath.Abs(i.dir)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	code, err := i.readFlags(s)
 	if err != nil {
@@ -136,7 +137,7 @@ func (i *countryInit) run(s *program.Session) error {
 
 	p, err := i.propose(s, entry, keys)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	if d.more[proposalFile], err = p.JSON(); err != nil {
 		return err
@@ -164,7 +165,7 @@ func (i *countryInit) run(s *program.Session) error {
 func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	code, err := input.Country(i.code)
 	if err != nil {
-		return "", program.Usagef("--country: %w", err)
+		return "", errtag.Usagef("--country: %w", err)
 	}
 	if doubt := input.Doubt(code); doubt != "" {
 		s.Say("WARNING: %s", doubt)
@@ -172,7 +173,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 
 	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
 	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
-		return "", program.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
+		return "", errtag.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
 	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
 		return "", err

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node"
 )
 
@@ -48,7 +49,7 @@ func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server countryServer) bool { return server.First })
 	if first < 0 {
-		return program.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
+		return errtag.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
 			"put the first server's directory back", dir, settingsDir)
 	}
 
@@ -68,12 +69,12 @@ func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 			return err
 		}
 		if c := settings.Check(s, []settings.Kind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
-			return program.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
+			return errtag.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
 
 		paths[i] = filepath.Join(dir, server.archive())
 		if archives[i], err = packServer(s, dir, server); err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 	}
 
@@ -95,7 +96,7 @@ const publishedDir = "zone"
 func publishFirst(s *program.Session, dir string, first countryServer) error {
 	text, err := program.ReadJSON(filepath.Join(dir, proposalFile), board.MaxProposal)
 	if err != nil {
-		return program.Usagef("%w: expected a directory that dcann country init made", err)
+		return errtag.Usagef("%w: expected a directory that dcann country init made", err)
 	}
 	p, err := board.ParseProposal(text)
 	if err != nil {

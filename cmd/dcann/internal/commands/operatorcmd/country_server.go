@@ -11,7 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // serverSettings is the template of a server's files, but for the node's, under their paths on that server.
@@ -49,7 +49,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 	for i, text := range nodes {
 		if !strings.Contains(text, "=") {
 			if !nodeName.MatchString(text) {
-				return nil, program.Usagef("--node %q: expected one name of a-z, 0-9 and -, such as n1; repeat the flag for each server", text)
+				return nil, errtag.Usagef("--node %q: expected one name of a-z, 0-9 and -, such as n1; repeat the flag for each server", text)
 			}
 			text += "=" + text + "." + domain + ":7500"
 		}
@@ -62,7 +62,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 			return nil, err
 		}
 		if slices.Contains([]string{"etc", "zone", "witness", "vault", "wallet"}, n.Name) {
-			return nil, program.Usagef("--node %s: that name is reserved: choose another, such as n%d", n.Name, i+1)
+			return nil, errtag.Usagef("--node %s: that name is reserved: choose another, such as n%d", n.Name, i+1)
 		}
 
 		servers = append(servers, countryServer{plannedNode: n, Domain: domain, First: i == 0})

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/internal/outbound"
@@ -98,10 +99,10 @@ func (d clusterDir) waitsForFounding() bool {
 func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
-		return program.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
+		return errtag.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
 			"use --add", d.Dir, held[0].Name())
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	_, key, err := d.authority.PEM()
@@ -178,12 +179,12 @@ func openClusterDir(a *program.Session, dir string) (clusterDir, []member, error
 	d := newClusterDir(layout{Dir: dir})
 	var err error
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
-		return d, nil, program.Usagef("%v: expected a directory that dcann cluster init made", err)
+		return d, nil, errtag.Usagef("%v: expected a directory that dcann cluster init made", err)
 	}
 
 	key, err := wallet.ReadSecret(filepath.Join(dir, authorityKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return d, nil, program.Usagef("%v: certificates cannot be issued without the certificate authority's key; "+
+		return d, nil, errtag.Usagef("%v: certificates cannot be issued without the certificate authority's key; "+
 			"put the key back temporarily", err)
 	}
 	if err != nil {
@@ -191,11 +192,11 @@ func openClusterDir(a *program.Session, dir string) (clusterDir, []member, error
 	}
 	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrSealed) {
 		if key, err = a.Keyring().Unseal(authorityKeyFile, key); err != nil {
-			return d, nil, program.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
+			return d, nil, errtag.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}
 	if d.authority, err = peer.LoadAuthority(d.trusted, key); err != nil {
-		return d, nil, program.Usage(fmt.Errorf("%s: %w", dir, err))
+		return d, nil, errtag.Usage(fmt.Errorf("%s: %w", dir, err))
 	}
 
 	found, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
@@ -212,7 +213,7 @@ func openClusterDir(a *program.Session, dir string) (clusterDir, []member, error
 		members = append(members, member{plannedNode: planned, file: file, config: c})
 	}
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {
-		return d, nil, program.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made",
+		return d, nil, errtag.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made",
 			dir, filepath.Join("NAME", nodeFile))
 	}
 
@@ -232,7 +233,7 @@ func (d *clusterDir) agree(members []member) error {
 			{"node", peerList(first.config.Nodes), peerList(m.config.Nodes)},
 		} {
 			if said.first != said.here {
-				return program.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
+				return errtag.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
 					said.name, said.first, first.file, said.here, m.file)
 			}
 		}
@@ -244,19 +245,19 @@ func (d *clusterDir) agree(members []member) error {
 		text = append(text, '\n')
 		switch {
 		case err != nil:
-			return program.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
+			return errtag.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
 		case policy == "":
 			policy = m.config.Policy
 			d.policy = text
 		case !bytes.Equal(d.policy, text):
-			return program.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
+			return errtag.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
 				"all nodes must have the same initial policy",
 				policy, m.config.Policy)
 		}
 	}
 
 	if policy == "" {
-		return program.Usagef("the setting 'policy' is missing from every %s in %s: in one of these files, "+
+		return errtag.Usagef("the setting 'policy' is missing from every %s in %s: in one of these files, "+
 			"set it to the path of the registry's signed first policy", nodeFile, d.Dir)
 	}
 	return nil
@@ -271,7 +272,7 @@ func (d *clusterDir) takeCheckpointKey(members []member) error {
 	d.LogHost = members[i].config.LogHost
 	key, err := program.PeekKey(members[i].config.CheckpointKey)
 	if err != nil {
-		return program.Usagef("%s: checkpoint-key: %w", members[i].file, err)
+		return errtag.Usagef("%s: checkpoint-key: %w", members[i].file, err)
 	}
 	d.checkpointKey = key.Saved
 	return nil
@@ -325,7 +326,7 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 	all := map[string]map[string][]byte{}
 	for _, n := range more {
 		if _, err := os.Lstat(filepath.Join(dir, n.Name)); err == nil {
-			return program.Usagef("%s exists: choose another name", filepath.Join(dir, n.Name))
+			return errtag.Usagef("%s exists: choose another name", filepath.Join(dir, n.Name))
 		}
 		if all[n.Name], err = d.filesOf(n, a.Now()); err != nil {
 			return err
@@ -352,11 +353,11 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 func writeTree(dir string, tree map[string][]byte) (err error) {
 	parent := filepath.Dir(dir)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	tmp, err := os.MkdirTemp(parent, "."+filepath.Base(dir)+".new-*")
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	defer func() {
 		if err != nil {
@@ -389,7 +390,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	tmp, err := os.MkdirTemp(filepath.Dir(path), "."+filepath.Base(path)+".new-*")
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 
@@ -418,10 +419,10 @@ func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 func writeNew(path string, content []byte, mode fs.FileMode) error {
 	err := durable.Create(path, content, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return program.Usagef("%s exists: choose a new file name", path)
+		return errtag.Usagef("%s exists: choose a new file name", path)
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	return err
 }

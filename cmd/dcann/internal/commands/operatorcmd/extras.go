@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
@@ -59,7 +60,7 @@ func (e *extraFlags) add(f *pflag.FlagSet) {
 // read adds what the flags say to d.extras. d has its checkpoint key, if it is to have one.
 func (e *extraFlags) read(d *clusterDir) (err error) {
 	if (e.cert[0] == "") != (e.cert[1] == "") {
-		return program.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
+		return errtag.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
 	}
 
 	x := &d.extras
@@ -80,22 +81,22 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 			_, err = federation.NewFollower(federation.Config{Root: x.files["zone-root"]})
 		}
 		if err != nil {
-			return program.Usagef("--zone-root: %w", err)
+			return errtag.Usagef("--zone-root: %w", err)
 		}
 	}
 	if e.witnesses != "" {
 		if x.files["witnesses"], err = d.readWitnesses(e.witnesses); err != nil {
-			return program.Usagef("--witnesses: %w", err)
+			return errtag.Usagef("--witnesses: %w", err)
 		}
 	}
 
 	for _, text := range e.settings {
 		name, value, ok := splitSetting(text)
 		if !ok || !settingName.MatchString(name) {
-			return program.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
+			return errtag.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
 		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
-			return program.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
+			return errtag.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
 		}
 		x.settings[name] = value
 	}
@@ -202,7 +203,7 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 		cert := strings.ReplaceAll(x.cert[0], nodeMark, n.Name)
 		key := strings.ReplaceAll(x.cert[1], nodeMark, n.Name)
 		if _, err = pemfile.LoadPair(cert, key); err != nil {
-			return nil, nil, program.Usagef("--tls-%w", err)
+			return nil, nil, errtag.Usagef("--tls-%w", err)
 		}
 		if copies["tls-cert"], err = pemfile.Read(cert); err != nil {
 			return nil, nil, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all
@@ -52,7 +53,7 @@ func checkInheritedKeys(a *program.Session, voters, members []member, settings [
 				continue
 			}
 			if slices.ContainsFunc(voters, func(voter member) bool { return voter.Name == m.Name }) {
-				return program.Usagef("%s and %s differ in %s, so one may have a retired key: "+
+				return errtag.Usagef("%s and %s differ in %s, so one may have a retired key: "+
 					"correct the outdated copy, or delete its directory if that node was removed", source.file, m.file, setting)
 			}
 			a.Say("WARNING: %s is copied from %s. It differs in %s, which is ignored because the setting node does not list %s",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -82,7 +83,7 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var err error
 		if i.dir, err = filepath.Abs(i.dir); err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		if err := i.check(c.Flags()); err != nil {
 			return err
@@ -101,7 +102,7 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 			return err
 		}
 		if len(i.nodes) == 0 {
-			return program.Usagef("%s needs --node, once for each founding member: see %s --help", c.CommandPath(), c.CommandPath())
+			return errtag.Usagef("%s needs --node, once for each founding member: see %s --help", c.CommandPath(), c.CommandPath())
 		}
 		return i.foundDir(a, c.Flags(), plan)
 	}
@@ -132,12 +133,12 @@ func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 func (i *clusterInit) check(f *pflag.FlagSet) error {
 	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host", "checkpoint-key"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
-			return program.Usagef("--%s cannot be used with --add or --add-replica, since the registry already exists", name)
+			return errtag.Usagef("--%s cannot be used with --add or --add-replica, since the registry already exists", name)
 		}
 	}
 	for _, name := range append([]string{"country"}, i.parts.names()...) {
 		if i.policyFile != "" && f.Changed(name) {
-			return program.Usagef("--%s cannot be used with --policy, since the signed policy sets that value", name)
+			return errtag.Usagef("--%s cannot be used with --policy, since the signed policy sets that value", name)
 		}
 	}
 	return nil
@@ -147,7 +148,7 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plannedNode) error {
 	d := newClusterDir(layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost})
 	if err := logsigner.CheckHost(d.LogHost); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	warnOfLoopback(a, plan)
 	if n := len(d.Founders); n%2 == 0 {
@@ -169,7 +170,7 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plan
 
 	isReal := !d.Country.UserAssigned()
 	if isReal && !f.Changed("log-host") { // clients pin the log's name for good, so it must not be the default
-		return program.Usagef("country %s needs --log-host, under which the registry signs its log: give a host name that you "+
+		return errtag.Usagef("country %s needs --log-host, under which the registry signs its log: give a host name that you "+
 			"will keep, such as registry.example", d.Country)
 	}
 
@@ -190,7 +191,7 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plan
 	return showPlan(a, d, plan, d.path(d.Founders[0].Name, nodeFile))
 }
 
-var errAutomaticFounding = program.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
+var errAutomaticFounding = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
 
 // addProductionDefaults adds the settings that a real country needs, unless --set has given them.
 func (i *clusterInit) addProductionDefaults(d *clusterDir) (err error) {
@@ -203,7 +204,7 @@ func (i *clusterInit) addProductionDefaults(d *clusterDir) (err error) {
 		return nil
 	}
 	if i.policyFile != "" { // the registry may exist already, and a second key would be in no safe
-		return program.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
+		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
 			"which age-keygen -y backup-key.txt prints")
 	}
 	settings["backup-recipients"], err = addBackupKey(d)
@@ -274,13 +275,13 @@ func firstCheckpointKey(a *program.Session, name string) ([]byte, error) {
 	key, err := program.PeekKey(file)
 	switch {
 	case err != nil:
-		return nil, program.Usagef("--checkpoint-key: %w", err)
+		return nil, errtag.Usagef("--checkpoint-key: %w", err)
 	case key.Sealed:
-		return nil, program.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
+		return nil, errtag.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
 	case key.Private == nil:
-		return nil, program.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
+		return nil, errtag.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
 	case key.Public.Algorithm() != jws.Ed25519:
-		return nil, program.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
+		return nil, errtag.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
 	}
 	return key.Saved, nil
 }
@@ -292,7 +293,7 @@ func (d *clusterDir) readPolicy(path string) (err error) {
 	}
 	p, err := registry.ParsePolicy(d.policy, nil)
 	if err != nil {
-		return program.Usage(fmt.Errorf("%s: %w", path, err))
+		return errtag.Usage(fmt.Errorf("%s: %w", path, err))
 	}
 	d.Country = p.Country
 	return nil
@@ -301,7 +302,7 @@ func (d *clusterDir) readPolicy(path string) (err error) {
 // newPolicy makes an accreditation key, and signs the default policy with it after change has edited that.
 func (d *clusterDir) newPolicy(a *program.Session, country string, change func(*registry.Policy) error) (err error) {
 	if d.Country, err = registry.ParseCountry(country); err != nil {
-		return program.Usage(fmt.Errorf("--country: %w", err))
+		return errtag.Usage(fmt.Errorf("--country: %w", err))
 	}
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
@@ -317,7 +318,7 @@ func (d *clusterDir) newPolicy(a *program.Session, country string, change func(*
 
 	signed, err := p.Sign(key)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	d.policy = []byte(signed.Compact())
 	d.accreditation, err = key.PEM()

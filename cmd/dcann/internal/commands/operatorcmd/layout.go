@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/errtag"
 )
 
 // The files of a cluster directory, D, and of a node's directory in it, D/NAME.
@@ -42,22 +43,22 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 	name, addresses, _ := strings.Cut(text, "=")
 	address, http, ok := strings.Cut(addresses, ",")
 	if !ok {
-		return plannedNode{}, program.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, "+
+		return plannedNode{}, errtag.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, "+
 			"the address for other nodes and the public address, such as n1=10.0.0.1:7500,10.0.0.1:7400", text)
 	}
 	if !nodeName.MatchString(name) {
-		return plannedNode{}, program.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
+		return plannedNode{}, errtag.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
 	}
 
 	if err := nodeconfig.CheckAddress(address); err != nil {
-		return plannedNode{}, program.Usage(fmt.Errorf("node %s: %w", name, err))
+		return plannedNode{}, errtag.Usage(fmt.Errorf("node %s: %w", name, err))
 	}
 	_, port, err := net.SplitHostPort(http)
 	if err != nil {
-		return plannedNode{}, program.Usagef("node %s: HTTP address %q: expected HOST:PORT, such as 10.0.0.1:7400", name, http)
+		return plannedNode{}, errtag.Usagef("node %s: HTTP address %q: expected HOST:PORT, such as 10.0.0.1:7400", name, http)
 	}
 	if _, err := net.LookupPort("tcp", port); err != nil {
-		return plannedNode{}, program.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
+		return plannedNode{}, errtag.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
 	}
 
 	n := plannedNode{Name: name, Address: address, HTTP: http, Replica: replica}
@@ -93,7 +94,7 @@ func checkPlan(nodes []plannedNode) error {
 	addresses := map[string]string{}
 	for _, n := range nodes {
 		if names[n.Name] {
-			return program.Usagef("node %s is named twice: give each node its own name", n.Name)
+			return errtag.Usagef("node %s is named twice: give each node its own name", n.Name)
 		}
 		names[n.Name] = true
 
@@ -103,7 +104,7 @@ func checkPlan(nodes []plannedNode) error {
 			}
 			place := n.place(address)
 			if other, ok := addresses[place]; ok {
-				return program.Usagef("address %s is used by both node %s and node %s: each node needs two addresses of its own",
+				return errtag.Usagef("address %s is used by both node %s and node %s: each node needs two addresses of its own",
 					address, other, n.Name)
 			}
 			addresses[place] = n.Name

@@ -12,10 +12,11 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -54,7 +55,7 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 	c.RunE = func(c *cobra.Command, args []string) error {
 		p, err := nodeconfig.ParsePeer(args[0])
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		op, err := node.client(a, c)
 		if err != nil {
@@ -159,7 +160,7 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 		return nil
 	}
 	return cli.ConfirmLoss(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",
-		name, render.Counted(len(voters)-1, "voter", "voters"))
+		name, text.Counted(len(voters)-1, "voter", "voters"))
 }
 
 func newClusterTransferCommand(a *program.Session) *cobra.Command {
@@ -180,7 +181,7 @@ gracefully does it automatically.`,
 
 	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {
 		if to == "" && c.Flags().Changed("to") {
-			return program.Usagef("--to is empty: name a member, or omit --to to allow any member")
+			return errtag.Usagef("--to is empty: name a member, or omit --to to allow any member")
 		}
 
 		if err := op.Call(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: to}, nil); err != nil {

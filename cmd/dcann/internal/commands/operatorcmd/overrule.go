@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -45,6 +46,6 @@ a drill's or forged, give the word "backups" as WITNESS.`,
 			return err
 		}
 		return a.Did(map[string]string{"overruled": q.Witness},
-			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", program.Visible(q.Witness))
+			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", text.Visible(q.Witness))
 	})
 }

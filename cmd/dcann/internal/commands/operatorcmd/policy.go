@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -71,7 +72,7 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 		key := keyOfLogLine(line)
 		p.Checkpoint = append(p.Checkpoint, key)
 		if _, err := proof.TrustOnly(key); err != nil {
-			return program.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
+			return errtag.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
 				key)
 		}
 	}
@@ -86,7 +87,7 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 
 	for name, d := range map[string]time.Duration{"recovery-window": o.window, "clock-skew": o.skew} {
 		if d%time.Second != 0 {
-			return program.Usagef("--%s is %v: expected whole seconds", name, d)
+			return errtag.Usagef("--%s is %v: expected whole seconds", name, d)
 		}
 	}
 	if f.Changed("recovery-window") {
@@ -113,7 +114,7 @@ func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out s
 	p.Iat = a.Clock()
 	signed, err := p.Sign(key)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	if err := a.Write(out, []byte(signed.Compact()+"\n"), 0o644); err != nil {
 		return err
@@ -212,9 +213,9 @@ revoke, raise an epoch or sign a policy.`,
 			p.Accreditation = []jws.Multikey{mine}
 			p.Checkpoint = nil
 		} else if !slices.Contains(p.Accreditation, mine) {
-			return program.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
+			return errtag.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
 		} else if p.Restricts(mine) {
-			return program.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
+			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
 		kept := p // a successor keeps no key of the earlier operator

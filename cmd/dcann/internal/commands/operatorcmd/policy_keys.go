@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -43,11 +44,11 @@ func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *r
 	dropped := without(current.Accreditation, next.Accreditation)
 	promoted := without(without(restrictedKeys(current), dropped), restrictedKeys(next))
 	if wrong := without(withdraw, dropped); len(wrong) > 0 {
-		return program.Usagef("--withdraw %s: expected one of the accreditation keys in force, %v, and none that --accreditation lists",
+		return errtag.Usagef("--withdraw %s: expected one of the accreditation keys in force, %v, and none that --accreditation lists",
 			wrong[0], current.Accreditation)
 	}
 	if wrong := without(promote, promoted); len(wrong) > 0 {
-		return program.Usagef("--promote %s: expected one of the restricted keys in force, %v, and none that --service lists",
+		return errtag.Usagef("--promote %s: expected one of the restricted keys in force, %v, and none that --service lists",
 			wrong[0], restrictedKeys(current))
 	}
 	return refuseUnnamed(a, without(dropped, withdraw), without(promoted, promote), without(restrictedKeys(current), next.Service))
@@ -73,7 +74,7 @@ func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multike
 		a.Say("to keep these keys as they are: %s", cli.CommandLine(slices.Concat(a.Args, keep)))
 	}
 	a.Say("if you mean it: %s", cli.CommandLine(slices.Concat(a.Args, listFlag("--withdraw", dropped), listFlag("--promote", promoted))))
-	return program.Usagef("nothing was signed: --accreditation and --service are whole lists, and a key is removed or promoted only " +
+	return errtag.Usagef("nothing was signed: --accreditation and --service are whole lists, and a key is removed or promoted only " +
 		"if --withdraw or --promote names it")
 }
 

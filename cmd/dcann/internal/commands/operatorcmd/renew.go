@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
 )
@@ -50,25 +51,25 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {
-			return program.Usagef("--add-authority cannot be used with --drop-authorities, " +
+			return errtag.Usagef("--add-authority cannot be used with --drop-authorities, " +
 				"since you must add the new certificate authority and renew the nodes' certificates " +
 				"before you drop the old authorities")
 		}
 		if (add || drop) && len(names) > 0 {
-			return program.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+
+			return errtag.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+
 				"since these flags apply to all nodes", names[0])
 		}
 		if (add || drop) && c.Flags().Changed("days") {
-			return program.Usagef("--days cannot be used with --add-authority or --drop-authorities, " +
+			return errtag.Usagef("--days cannot be used with --add-authority or --drop-authorities, " +
 				"which issue no node certificates")
 		}
 		if days < 1 || days > maxCertificateDays {
-			return program.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)
+			return errtag.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)
 		}
 
 		dir, err := filepath.Abs(dir)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		d, members, err := openClusterDir(a, dir)
 		if err != nil {
@@ -100,7 +101,7 @@ func newAuthority(country registry.Country, now time.Time) (*peer.Authority, err
 func renew(a *program.Session, d clusterDir, members []member, names []string, validity time.Duration) error {
 	for _, name := range names {
 		if !slices.ContainsFunc(members, func(n member) bool { return n.Name == name }) {
-			return program.Usagef("%s: there is no such node in %s", name, d.Dir)
+			return errtag.Usagef("%s: there is no such node in %s", name, d.Dir)
 		}
 	}
 
@@ -116,7 +117,7 @@ func renew(a *program.Session, d clusterDir, members []member, names []string, v
 		}
 		cert, key, err := d.authority.Issue(n.Name, nil, a.Now(), validity)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		if err := replaceFile(d.path(n.Name, nodeKeyFile), key, 0o600); err != nil {
 			return err
@@ -173,14 +174,14 @@ func dropAuthorities(a *program.Session, d clusterDir, members []member) error {
 		path := d.path(n.Name, nodeCertFile)
 		cert, err := os.ReadFile(path)
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 		issued, err := d.authority.Issued(cert)
 		if err != nil {
-			return program.Usagef("%s: %v", path, err)
+			return errtag.Usagef("%s: %v", path, err)
 		}
 		if !issued {
-			return program.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
+			return errtag.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
 				"renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
 		}
 	}

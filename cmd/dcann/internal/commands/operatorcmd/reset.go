@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
@@ -59,7 +60,7 @@ old-data-TIME.`,
 		case purge:
 			return runPurge(a, config, func() error { return checkRefilled(a, c, &from) })
 		case force:
-			return program.Usagef("--force works only with --purge")
+			return errtag.Usagef("--force works only with --purge")
 		}
 		return runReset(a, config)
 	}

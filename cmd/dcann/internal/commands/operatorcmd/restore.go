@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/fsm"
@@ -116,7 +117,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	case f.Changed("config"):
 		config, backupSettings, err = nodeconfig.SettingsOf(a, o.config)
 	default:
-		err = program.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
+		err = errtag.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
 	}
 	if err != nil {
 		return config, err
@@ -129,7 +130,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		o.BackupDir = ""
 	}
 	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {
-		return config, program.Usagef("--no-changes restores one backup alone: name that backup, and leave out --changes and --until")
+		return config, errtag.Usagef("--no-changes restores one backup alone: name that backup, and leave out --changes and --until")
 	}
 
 	o.trust, err = o.trustOf(a, config)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/restore"
@@ -29,12 +30,12 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 	if a.TrustFile != "" {
 		keys, hasQuorum, err := readLogKeys(a.TrustFile)
 		if err != nil {
-			return trust, program.Usagef("--trust: %w", err)
+			return trust, errtag.Usagef("--trust: %w", err)
 		}
 
 		willSign := config.CheckpointKey != "" && !o.Rehearsing && !o.PlanOnly
 		if hasQuorum && willSign && !asksWitnesses(config) {
-			return trust, program.Usagef("%s requires witnesses, but the settings have neither 'witnesses' nor 'zone-root', "+
+			return trust, errtag.Usagef("%s requires witnesses, but the settings have neither 'witnesses' nor 'zone-root', "+
 				"so its users would reject all proofs of the restored registry. Add the setting that the registry had. "+
 				"If its witnesses are gone for good, pass a copy of that file with the line 'quorum none'", a.TrustFile)
 		}

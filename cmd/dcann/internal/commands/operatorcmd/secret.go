@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -48,7 +49,7 @@ neither needed nor printed.`,
 func runSecret(a *program.Session, dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
@@ -85,7 +86,7 @@ func (s secret) addNode(a *program.Session, settings string) error {
 
 	identity := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}
 	if _, err := identity.Certificate(); err != nil {
-		return program.Usagef("%s: %w", settings, err)
+		return errtag.Usagef("%s: %w", settings, err)
 	}
 
 	for _, path := range append(named, settings) {
@@ -112,10 +113,10 @@ func (s secret) addNode(a *program.Session, settings string) error {
 func (s secret) add(name, path string) error {
 	content, err := os.ReadFile(path)
 	if err != nil {
-		return program.Usagef("cannot read a file that the settings name: %w", err)
+		return errtag.Usagef("cannot read a file that the settings name: %w", err)
 	}
 	if earlier, found := s.data[name]; found && !bytes.Equal(earlier, content) {
-		return program.Usagef("%s and %s differ, but the Secret has only one %s: make them equal, or use another name in the settings",
+		return errtag.Usagef("%s and %s differ, but the Secret has only one %s: make them equal, or use another name in the settings",
 			s.sources[name], path, name)
 	}
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
@@ -131,8 +132,8 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tMAX-CLUSTER-VERSION\tVERSION\tHEALTHY")
 	for _, n := range o.Nodes {
 		last, applied, lag := logPositions(o, n)
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", program.Visible(n.Name), orDash(program.Visible(n.Address)), role(n),
-			last, applied, lag, lastContact(o, n), known(uint64(n.MaxClusterVersion)), orDash(program.Visible(n.Version)), health(o, n))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", text.Visible(n.Name), orDash(text.Visible(n.Address)), role(n),
+			last, applied, lag, lastContact(o, n), known(uint64(n.MaxClusterVersion)), orDash(text.Visible(n.Version)), health(o, n))
 	}
 	_ = t.Flush()
 
@@ -179,15 +180,15 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		if s.Survives {
 			answer = strings.TrimSuffix("yes, "+s.Detail, ", ")
 		}
-		_ = program.PrintLine(w, "survives the loss of any one machine: %s", program.Visible(answer))
+		_ = program.PrintLine(w, "survives the loss of any one machine: %s", text.Visible(answer))
 	}
 
 	for _, n := range o.Nodes {
 		if n.Unreachable != "" {
-			_ = program.PrintLine(w, "%s", program.Visible(n.Unreachable))
+			_ = program.PrintLine(w, "%s", text.Visible(n.Unreachable))
 		}
 		if n.Lacks.Reason != "" {
-			_ = program.PrintLine(w, "%s", program.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
+			_ = program.PrintLine(w, "%s", text.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
 		}
 		for _, s := range o.HealthFaults[n.Name] {
 			grade := string(s.Fitness)
@@ -195,26 +196,26 @@ func writeFindings(w io.Writer, o wire.Overview) {
 				grade = "unable to lead"
 			}
 			if s != n.Lacks {
-				_ = program.PrintLine(w, "%s", program.Visible(n.Name+" is "+grade+": "+s.Reason))
+				_ = program.PrintLine(w, "%s", text.Visible(n.Name+" is "+grade+": "+s.Reason))
 			}
 		}
 		if n.ClockDoubt != "" && n.Fitness == "" { // otherwise it is among the health faults
-			_ = program.PrintLine(w, "%s", program.Visible(n.ClockDoubt))
+			_ = program.PrintLine(w, "%s", text.Visible(n.ClockDoubt))
 		}
 	}
 
 	if slices.ContainsFunc(o.HealthFaults[o.Leader], holdsUpProofs) {
 		_ = program.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
-			program.Visible(o.Leader))
+			text.Visible(o.Leader))
 	}
 	if len(o.SilentWitnesses) > 0 {
-		_ = program.PrintLine(w, "silent witnesses: %s", program.Visible(strings.Join(o.SilentWitnesses, ", ")))
+		_ = program.PrintLine(w, "silent witnesses: %s", text.Visible(strings.Join(o.SilentWitnesses, ", ")))
 	}
 	for _, warning := range o.Warnings {
-		_ = program.PrintLine(w, "WARNING: %s", program.Visible(warning))
+		_ = program.PrintLine(w, "WARNING: %s", text.Visible(warning))
 	}
 	for _, note := range o.Notes {
-		_ = program.PrintLine(w, "note: %s", program.Visible(note))
+		_ = program.PrintLine(w, "note: %s", text.Visible(note))
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outfile"
 	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/internal/retry"
@@ -87,7 +88,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 
 	if len(paths) == 0 {
 		if u.node.file == "" {
-			return program.Usagef("%s needs the settings files to update: see %s --help", c.CommandPath(), c.CommandPath())
+			return errtag.Usagef("%s needs the settings files to update: see %s --help", c.CommandPath(), c.CommandPath())
 		}
 		paths = []string{u.node.file}
 	}
@@ -99,7 +100,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 			return fmt.Errorf("%w; no file was changed", err)
 		}
 		if changed && onReadOnlyMount(path) {
-			return program.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
+			return errtag.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
 		}
 		if changed {
 			texts[path] = text
@@ -130,7 +131,7 @@ func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters 
 	cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {
 		if len(u.voters) == 0 {
-			return nil, cluster, program.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
+			return nil, cluster, errtag.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
 		}
 		voters, err = nodeconfig.ParsePeers(u.voters)
 		return voters, cluster, err
@@ -183,7 +184,7 @@ func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 		}
 
 		if member.Voter && listed[i].Address != member.Address {
-			return program.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
+			return errtag.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
 				"that address; otherwise give the voters with --node", member.Name, listed[i].Address, member.Address)
 		}
 		if !member.Voter && !member.Replica {
@@ -201,7 +202,7 @@ func withVoters(path string, voters []peerrpc.Peer, cluster wire.Overview) (text
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
 	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
-		return nil, false, program.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
+		return nil, false, errtag.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
 	}
 	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)

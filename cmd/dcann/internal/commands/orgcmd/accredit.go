@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -125,9 +126,9 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	one := handedIn || lists.IsOne(s, args, o.list)
 	switch {
 	case (o.keyFile == "") == (o.unsigned == ""):
-		return program.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
+		return errtag.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
 	case (o.epoch != 0 || o.sameOwner) && !one:
-		return program.Usagef("--epoch and --same-owner are for one organisation, not for a list")
+		return errtag.Usagef("--epoch and --same-owner are for one organisation, not for a list")
 	}
 
 	key, err := o.read()
@@ -154,7 +155,7 @@ func readUpdate(args []string) (update *registry.Operation, found bool, err erro
 	for _, arg := range args {
 		update, found, err = accreditation.ReadUpdate(arg)
 		if found && len(args) > 1 {
-			return nil, true, program.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
+			return nil, true, errtag.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
 		}
 	}
 	return update, found, err

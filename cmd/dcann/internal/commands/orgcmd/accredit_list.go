@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -41,11 +42,11 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 		case err == io.EOF:
 			return all, nil
 		case err != nil:
-			return nil, program.Usage(err)
+			return nil, errtag.Usage(err)
 		case item.Err != nil:
-			return nil, program.Usagef("line %d: %w", item.Line, item.Err)
+			return nil, errtag.Usagef("line %d: %w", item.Line, item.Err)
 		case slices.Contains(item.Header, accreditation.DecisionColumn): // it also has undecided rows, and does not tell of a sale
-			return nil, program.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
+			return nil, errtag.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
 				"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 		case seen[item.ID]:
 			continue
@@ -169,7 +170,7 @@ func (o *accreditOptions) finish(ctx context.Context, key program.Signer,
 		return nil, nil
 	}
 
-	if err := o.confirm(ctx, "Accredit "+render.Counted(len(approvals), "organisation", "organisations")+"?"); err != nil {
+	if err := o.confirm(ctx, "Accredit "+text.Counted(len(approvals), "organisation", "organisations")+"?"); err != nil {
 		return nil, err
 	}
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation/desk"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/service"
 )
 
@@ -47,7 +48,7 @@ To rotate the token, delete that file and restart the command.`,
 
 func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error) {
 	if host, _, _ := net.SplitHostPort(o.http); !desk.IsLoopback(host) {
-		return program.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
+		return errtag.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
 			"from another machine, use an SSH tunnel", o.http)
 	}
 
@@ -57,13 +58,13 @@ func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error
 	defer o.client.Close()
 	d, err := desk.Open(o.data, o.client, o.domains, s.Now)
 	if err != nil {
-		return program.Usagef("--data: %w", err)
+		return errtag.Usagef("--data: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 
 	listener, err := service.ListenTCP(o.http)
 	if err != nil {
-		return program.Usagef("--http: %w", err)
+		return errtag.Usagef("--http: %w", err)
 	}
 	defer listener.Close()
 	link, err := d.WriteLink(listener.Addr())

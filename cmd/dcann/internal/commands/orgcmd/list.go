@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -92,11 +93,11 @@ func runList(ctx context.Context, opts *listOptions) error {
 	q.Status = registry.OrgStatus(status)
 	switch {
 	case opts.hasLimit && (q.Limit < 1 || q.Limit > wire.MaxPage):
-		return program.Usagef("--limit %d: expected 1 to %d", q.Limit, wire.MaxPage)
+		return errtag.Usagef("--limit %d: expected 1 to %d", q.Limit, wire.MaxPage)
 	case role != "" && !slices.Contains(roles, role):
-		return program.Usagef("--role %q: expected %s", role, strings.Join(roles, ", "))
+		return errtag.Usagef("--role %q: expected %s", role, strings.Join(roles, ", "))
 	case status != "" && !slices.Contains(append(statuses, string(registry.OrgPending)), status):
-		return program.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
+		return errtag.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
 	}
 
 	reg, err := s.Network().Client()

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
@@ -61,7 +62,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	if f.Changed("name") {
 		r.Name = names.Normal(o.name)
 		if err := names.Check(r.Name); err != nil {
-			return program.Usagef("--name %q: %v", o.name, err)
+			return errtag.Usagef("--name %q: %v", o.name, err)
 		}
 	}
 	if f.Changed("jurisdiction") {
@@ -79,7 +80,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 		for _, typed := range o.roles {
 			role, err := input.OneOf(canonicalRole(typed), roles...)
 			if err != nil {
-				return program.Usagef("--role %q: %v", typed, err)
+				return errtag.Usagef("--role %q: %v", typed, err)
 			}
 			r.Roles = append(r.Roles, registry.Role(role))
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -121,7 +122,7 @@ func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 	wrong := count(active, accreditation.NotConfirmed)
 	silent := count(active, accreditation.Unreachable)
 	summary := fmt.Sprintf("%s: %d confirmed, %d not confirmed, %d unreachable, %d without a domain",
-		render.Counted(len(active), "active organisation", "active organisations"), count(active, accreditation.Confirmed),
+		text.Counted(len(active), "active organisation", "active organisations"), count(active, accreditation.Confirmed),
 		wrong, silent, count(active, accreditation.NoDomain))
 	failed := slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Check.Err() == nil })
 	err = showEntries(s, failed, "CHECK\tNAME\tIDENTIFIER\tDETAIL", func(e *accreditation.Entry) []string {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -73,7 +73,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	if !search.knowsKey() {
 		return registry.Errorf(registry.NotFound, "no policy or status in this registry's journal has the key %s: check the key and --registry", key)
 	}
-	s.Say("the key %s has signed %s", key, render.Counted(len(search.found), "status", "statuses"))
+	s.Say("the key %s has signed %s", key, text.Counted(len(search.found), "status", "statuses"))
 	return s.Show(map[string]any{"key": key, "statuses": search.found}, func(w io.Writer) { printStatuses(w, search.found) })
 }
 

@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
@@ -54,7 +56,7 @@ func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
 	epoch := max(1, asked.Accreditation.Epoch)
 	switch {
 	case o.sameOwner && o.epoch > epoch:
-		return program.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them",
+		return errtag.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them",
 			epoch, o.epoch)
 	case o.sameOwner || o.epoch != 0 || !asked.MayBeSold():
 		return nil
@@ -87,7 +89,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 			if c.Flags().Changed("status") {
 				return nil
 			}
-			return program.Usagef("dcann org status needs --accreditation-key and --status, since it changes a status. "+
+			return errtag.Usagef("dcann org status needs --accreditation-key and --status, since it changes a status. "+
 				"To see the status, run: dcann org show %s", args[0])
 		},
 		Annotations: map[string]string{cli.Effect: cli.Loses},
@@ -106,7 +108,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 // runStatus signs a status for the organisation at its head, and submits it.
 func runStatus(ctx context.Context, o *statusOptions) error {
 	if !slices.Contains(decisions, o.status) {
-		return program.Usagef("--status %q: expected %s", o.status, strings.Join(decisions, ", "))
+		return errtag.Usagef("--status %q: expected %s", o.status, strings.Join(decisions, ", "))
 	}
 	id, err := program.ParseID(o.organisation)
 	if err != nil {
@@ -125,10 +127,10 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 // read checks the reason, and reads the key if a flag names one.
 func (o *statusOptions) read() (key program.Signer, _ error) {
 	if err := names.CheckText(o.reason); err != nil {
-		return key, program.Usagef("--reason %q: %v", o.reason, err)
+		return key, errtag.Usagef("--reason %q: %v", o.reason, err)
 	}
 	if len(o.reason) > registry.MaxReason {
-		return key, program.Usagef("--reason has %d bytes: expected at most %d", len(o.reason), registry.MaxReason)
+		return key, errtag.Usagef("--reason has %d bytes: expected at most %d", len(o.reason), registry.MaxReason)
 	}
 	if o.keyFile == "" {
 		return key, nil
@@ -143,7 +145,7 @@ func (o *statusOptions) send(ctx context.Context, key program.Signer, id registr
 	if err != nil {
 		return err
 	}
-	s.Say("organisation %s is now %s%s", id, o.status, render.After(", with ", o.confirmed))
+	s.Say("organisation %s is now %s%s", id, o.status, text.After(", with ", o.confirmed))
 	return s.ShowName(result, "status statement", string(result.Op))
 }
 
@@ -224,7 +226,7 @@ func (o *statusOptions) warnOfLoss(epoch uint64) bool {
 // checkDecline refuses to decline anything but a first application.
 func (o *statusOptions) checkDecline(ctx context.Context, c *client.Client, id registry.ID) error {
 	if o.epoch > 1 {
-		return program.Usagef("--epoch cannot be used with --status declined")
+		return errtag.Usagef("--epoch cannot be used with --status declined")
 	}
 	shown, err := c.Record(ctx, id)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -112,9 +113,9 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	s := opts.session
 	switch checksPath := opts.hasPath || opts.hasPathColumn; {
 	case checksPath && opts.anyPath:
-		return program.Usagef("--any-path does not go with --path or --path-column: give only one of them")
+		return errtag.Usagef("--any-path does not go with --path or --path-column: give only one of them")
 	case !checksPath && !opts.anyPath && opts.accepted:
-		return program.Usagef("the holder chooses a strand's path, which could be another customer's folder, so nothing was signed: " +
+		return errtag.Usagef("the holder chooses a strand's path, which could be another customer's folder, so nothing was signed: " +
 			"give the path that you assigned with --path or, for a list, --path-column. To accept any path, add --any-path")
 	}
 
@@ -126,7 +127,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	}
 
 	if opts.hasPathColumn {
-		return program.Usagef("--path-column needs a list file: for a single passport, give --path")
+		return errtag.Usagef("--path-column needs a list file: for a single passport, give --path")
 	}
 	ref, err := opts.strandRef()
 	if err != nil {
@@ -179,7 +180,7 @@ func (o *acceptOptions) strandRef() (strandRef, error) {
 	}
 	ref, err := parseStrandRef(o.Digest)
 	if err == nil && ref.Text == "" && o.provider == "" {
-		return ref, program.Usagef("--strand needs --provider: a strand's digest does not name its provider")
+		return ref, errtag.Usagef("--strand needs --provider: a strand's digest does not name its provider")
 	}
 	return ref, program.ConfigError(err)
 }
@@ -241,7 +242,7 @@ func keyIDOf(history *registry.Replay, key jws.Multikey) (string, error) {
 	r := history.InForce()
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	if at < 0 {
-		return "", program.Usagef("the record of organisation %s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
+		return "", errtag.Usagef("the record of organisation %s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
 	}
 	return r.Keys[at].ID, nil
 }

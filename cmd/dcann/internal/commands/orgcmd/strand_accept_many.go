@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -63,12 +64,12 @@ func (o *acceptOptions) namesOne() bool { return len(o.args) == 1 && !lists.IsLi
 func (o *acceptOptions) checkListFlags() error {
 	switch {
 	case o.Digest != "" || o.ID != "" && o.strandColumn != "":
-		return program.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
+		return errtag.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
 			"--strand works only with a single passport")
 	case o.hasPath && !o.namesOne():
-		return program.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
+		return errtag.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
 	case o.hasPathColumn && o.pathColumn == "":
-		return program.Usagef("--path-column is empty: name the column with the paths that you gave out")
+		return errtag.Usagef("--path-column is empty: name the column with the paths that you gave out")
 	}
 	return nil
 }
@@ -154,7 +155,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 	if l.Table == nil || len(l.Args) > 0 {
-		return program.Usagef("no strands are named: give --id, or give a single list file that has a column of strands")
+		return errtag.Usagef("no strands are named: give --id, or give a single list file that has a column of strands")
 	}
 	if l.Table.Empty() {
 		return nil
@@ -175,7 +176,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 	}
 	for _, column := range wanted {
 		if s.column, err = l.Table.Find(column); err != nil {
-			return program.Usagef("%s: %v", l.Name, err)
+			return errtag.Usagef("%s: %v", l.Name, err)
 		}
 		if s.column >= 0 {
 			break
@@ -183,7 +184,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 	}
 
 	if s.column < 0 {
-		return program.Usagef("%s has no column with strands: name the column with --strand-column, "+
+		return errtag.Usagef("%s has no column with strands: name the column with --strand-column, "+
 			"or use --id to name the same strand for all rows", l.Name)
 	}
 	s.session.Say("%s: the strands are in column %s", l.Name, table.Describe(l.Table.Header, s.column))
@@ -195,14 +196,14 @@ func (s *accepting) findPathColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 	if l.Table == nil || len(l.Args) > 0 {
-		return program.Usagef("--path-column needs a single list file")
+		return errtag.Usagef("--path-column needs a single list file")
 	}
 	if l.Table.Empty() {
 		return nil
 	}
 
 	if s.pathColumn, err = l.Table.Find(table.Column{What: "paths", Flag: "--path-column", Told: s.opts.pathColumn}); err != nil {
-		return program.Usagef("%s: %v", l.Name, err)
+		return errtag.Usagef("%s: %v", l.Name, err)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/registry"
@@ -18,7 +19,7 @@ import (
 
 // This file answers one row of a list: it finds the strand, checks its path, and sends a statement unless that is in force.
 
-var errNoProvider = program.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
+var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
 // answer makes the statement for one item. Its error ends the list: a refusal is an answer.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -149,7 +150,7 @@ func (o *updateOptions) requireChange() error {
 	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
 		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
 	if !slices.ContainsFunc(changes, o.flags.Changed) {
-		return program.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
+		return errtag.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
 	}
 	return nil
 }
@@ -185,7 +186,7 @@ func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 			since, err := time.Parse(time.RFC3339, strings.TrimSpace(text))
 			theft.Since = since.Unix()
 			if err != nil || theft.Since < 0 {
-				return change, program.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
+				return change, errtag.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
 			}
 		}
 		change.Stolen = append(change.Stolen, theft)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 )
@@ -55,7 +56,7 @@ func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) 
 	s := o.Session
 	err := probe(ctx, s, endpoint)
 	if ctx.Err() != nil {
-		return program.Usagef("interrupted: nothing was changed")
+		return errtag.Usagef("interrupted: nothing was changed")
 	}
 	if err == nil {
 		return nil

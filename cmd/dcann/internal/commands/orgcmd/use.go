@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -17,7 +17,7 @@ func parseUse(s string) (registry.Purpose, error) {
 	parts := strings.Split(s, ",")
 	purposes, classes, ok := strings.Cut(strings.TrimSpace(parts[0]), ":")
 	if !ok || purposes == "" || classes == "" {
-		return registry.Purpose{}, program.Usagef(
+		return registry.Purpose{}, errtag.Usagef(
 			"--use %q: expected PURPOSE:CLASS, such as ServicePersonalisation:PurchasesAndSpendingHabit", s)
 	}
 
@@ -47,12 +47,12 @@ func parseUse(s string) (registry.Purpose, error) {
 
 		bound, ok := unset[name]
 		if !ok {
-			return use, program.Usagef("--use %q: after a comma, expected life=, frequency= or retention=, each once; "+
+			return use, errtag.Usagef("--use %q: after a comma, expected life=, frequency= or retention=, each once; "+
 				"join classes with +, and give each use a --use of its own", s)
 		}
 		delete(unset, name)
 		if err := bound.UnmarshalText([]byte(value)); err != nil {
-			return use, program.Usagef("--use: %s %v", name, err)
+			return use, errtag.Usagef("--use: %s %v", name, err)
 		}
 	}
 	return use, nil
@@ -63,7 +63,7 @@ func termsOfUse(v input.Vocabulary, base, typed string) (names []string, _ error
 	for word := range strings.SplitSeq(typed, "+") {
 		name, err := v.Term(word)
 		if err != nil {
-			return nil, program.Usagef("--use: %q: %v", word, err)
+			return nil, errtag.Usagef("--use: %q: %v", word, err)
 		}
 		names = append(names, name)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -31,7 +32,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		s.Say("%s", line)
 	}
 	if !slices.ContainsFunc(f.Decisions, accreditation.Decision.NeedsSignature) {
-		return program.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
+		return errtag.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
 	}
 	if slices.ContainsFunc(f.Decisions, accreditation.Decision.EndsGrants) {
 		err = opts.prompt.ConfirmLoss(ctx)

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -58,7 +59,7 @@ everything that it signed.`,
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if len(opts.keys.grant)+len(opts.keys.auth)+len(opts.remove)+len(opts.retire) == 0 {
-		return program.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
+		return errtag.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
 	}
 	s := opts.change.Session
 	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {

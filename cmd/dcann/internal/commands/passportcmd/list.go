@@ -10,8 +10,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
@@ -55,7 +55,7 @@ func writePassports(w io.Writer, list []*walletdir.Passport) {
 			changed = p.Changed.Millis().Time().UTC().Format(time.DateOnly)
 		}
 
-		row := []string{id, string(p.Status) + render.After(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
+		row := []string{id, string(p.Status) + text.After(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
 			strings.Join(p.Strands, ","), outbound.Redact(p.Registry)}
 		for i := range row {
 			row[i] = cmp.Or(row[i], "-")

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/skew"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/walletdir"
@@ -79,7 +81,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 
 		d, err := wallet.Recover(history, undo)
 		if err != nil {
-			return nil, program.Usage(err)
+			return nil, errtag.Usage(err)
 		}
 		explainRecovery(s, at.Inventory, d)
 		return d, opts.choice.Undo(s, history, d, opts.keys.additions()...)
@@ -111,9 +113,9 @@ func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) 
 	var lines []string
 	for _, s := range able {
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
-			"      "+program.Visible(signing.InOneLine(inv.Did(s.Seq))))
+			"      "+text.Visible(signing.InOneLine(inv.Did(s.Seq))))
 	}
-	return "", program.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
+	return "", errtag.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
 		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -104,7 +105,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 
 func writeGranted(w io.Writer, list []listedStrand) {
 	if len(list) > 0 {
-		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", render.Counted(len(list), "strand", "strands"))
+		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", text.Counted(len(list), "strand", "strands"))
 	}
 	var rows [][]string
 	for _, s := range list {

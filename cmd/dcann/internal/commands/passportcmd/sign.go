@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/walletdir"
@@ -31,19 +32,19 @@ type signOptions struct {
 func (o *signOptions) parseTime(now time.Time) (err error) {
 	switch {
 	case o.sendIn < 0:
-		return program.Usagef("--send-in is %v: expected 0 or more", o.sendIn)
+		return errtag.Usagef("--send-in is %v: expected 0 or more", o.sendIn)
 	case o.sendAt == "":
 		return nil
 	case o.sendIn != 0:
-		return program.Usagef("give --send-in or --send-at, but not both")
+		return errtag.Usagef("give --send-in or --send-at, but not both")
 	}
 
 	o.agreed, err = time.Parse(time.RFC3339, strings.Replace(input.Trim(o.sendAt), " ", "T", 1))
 	if err != nil {
-		return program.Usagef("--send-at %q: expected a time with seconds and a time zone, such as 2030-01-31T12:00:00Z", o.sendAt)
+		return errtag.Usagef("--send-at %q: expected a time with seconds and a time zone, such as 2030-01-31T12:00:00Z", o.sendAt)
 	}
 	if now.Sub(o.agreed) > 10*time.Minute { // by default, a registry accepts a signature for so long
-		return program.Usagef("--send-at %s is in the past: this machine's clock says %s", o.sendAt, now.UTC().Format(time.RFC3339))
+		return errtag.Usagef("--send-at %s is in the past: this machine's clock says %s", o.sendAt, now.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -58,7 +59,7 @@ func checkTakesPassports(ctx context.Context, destination *client.Client, to reg
 	case err != nil:
 		return err
 	case who.Country != to:
-		return program.Usagef("%s is the registry of country %s: expected the registry of %s", destination.Base(), who.Country, to)
+		return errtag.Usagef("%s is the registry of country %s: expected the registry of %s", destination.Base(), who.Country, to)
 	case !who.Federated:
 		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports from other countries now: "+
 			"it is not an active member of a root zone, or has to be upgraded", to)

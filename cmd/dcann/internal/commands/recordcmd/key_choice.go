@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -89,7 +90,7 @@ func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jw
 		cli.CommandLine(slices.Concat(s.Args, flags)))
 	s.Say("if only you have them, as after your own mistake, keep them: %s",
 		cli.CommandLine(slices.Concat(s.Args, []string{"--keep-keys"})))
-	return program.Usagef("nothing was signed, because only you know whether somebody else has %s. Drop them with --rotation and "+
+	return errtag.Usagef("nothing was signed, because only you know whether somebody else has %s. Drop them with --rotation and "+
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
 

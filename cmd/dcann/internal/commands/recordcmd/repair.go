@@ -54,7 +54,7 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 // maxRepairSteps allows for an unanswered operation of an earlier run, the record, and a deactivation or move.
 const maxRepairSteps = 3
 
-var errNothingToUndo = program.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
+var errNothingToUndo = errtag.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
 	"repair first, and then change the keys")
 
 func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) error {
@@ -77,7 +77,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	case err != nil:
 		return err
 	case t.Kept.Proof == nil:
-		return program.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
+		return errtag.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
 	case choice.dropsKeys():
 		return errNothingToUndo
 	default:

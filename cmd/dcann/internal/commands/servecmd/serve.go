@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node"
@@ -103,7 +104,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 	}
 	if c.CheckpointSigner, err = s.Session.Keyring().ReadKey(c.CheckpointKey); err != nil {
 		c.CheckpointKey = "" // or forecast reports it again
-		return program.Usagef("checkpoint-key: %w", err)
+		return errtag.Usagef("checkpoint-key: %w", err)
 	}
 	return nil
 }

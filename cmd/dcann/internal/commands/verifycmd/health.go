@@ -16,9 +16,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -49,7 +51,7 @@ path.`,
 
 func runHealth(ctx context.Context, s *program.Session, args []string) error {
 	if len(args) == 0 && !s.Command.Flags().Changed("registry") {
-		return program.Usagef("dcann health expects the URL of a server, such as http://127.0.0.1:7400, " +
+		return errtag.Usagef("dcann health expects the URL of a server, such as http://127.0.0.1:7400, " +
 			"or the nodes in --registry or DCANN_REGISTRY")
 	}
 
@@ -96,7 +98,7 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 	}{plain.text, true, described.Server}
 	return s.Show(result, func(w io.Writer) {
 		if result.Role != "" && s.SaysToTerminal() {
-			s.Say("%s, version %s%s", result.Role, result.Version, render.After(", lag ", formatLag(result.LagSeconds)))
+			s.Say("%s, version %s%s", result.Role, result.Version, text.After(", lag ", formatLag(result.LagSeconds)))
 		}
 		for line := range strings.SplitSeq(plain.text, "\n") {
 			_ = program.PrintLine(w, "%s", line)
@@ -124,7 +126,7 @@ func parseServers(list string) (servers []*url.URL, _ error) {
 	return servers, nil
 }
 
-var errNoServer = program.Usagef("expected the URL of a server, such as http://127.0.0.1:7400, or several with commas between")
+var errNoServer = errtag.Usagef("expected the URL of a server, such as http://127.0.0.1:7400, or several with commas between")
 
 // serverHealth is a row of dcann health.
 type serverHealth struct {
@@ -180,7 +182,7 @@ func showHealthOfAll(ctx context.Context, s *program.Session, client *http.Clien
 	if err != nil || unready == 0 {
 		return err
 	}
-	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, render.Counted(len(rows), "server", "servers"))
+	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, text.Counted(len(rows), "server", "servers"))
 }
 
 func healthOf(ctx context.Context, s *program.Session, client *http.Client, base *url.URL) serverHealth {

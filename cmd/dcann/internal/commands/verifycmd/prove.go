@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -51,7 +52,7 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 	var q proof.Query
 	if opts.version != "" {
 		if q.Version, err = registry.ParseOpID(opts.version); err != nil {
-			return program.Usagef("--version: %w", err)
+			return errtag.Usagef("--version: %w", err)
 		}
 	}
 

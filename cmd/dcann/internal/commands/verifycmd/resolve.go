@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -38,7 +39,7 @@ func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, 
 	if r.hint != "" {
 		var err error
 		if hint, err = input.Country(r.hint); err != nil {
-			return nil, program.Usagef("--hint %q: expected the two letters of a country", r.hint)
+			return nil, errtag.Usagef("--hint %q: expected the two letters of a country", r.hint)
 		}
 	}
 	if r.unverified {
@@ -133,15 +134,15 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	s := opts.session
 	args := opts.args
 	if len(args) == 0 {
-		return program.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
+		return errtag.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
 	}
 	one := lists.IsOne(s, args, opts.Flags)
 	switch {
 	case opts.document && !one:
-		return program.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
+		return errtag.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
 			"it cannot be used with a list, --out or CSV output")
 	case opts.document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
-		return program.Usagef("--document %q: expected an identifier, did:…", args[0])
+		return errtag.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}
 
 	if err := opts.CheckColumn(s, args); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -40,7 +41,7 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	})
 	if withoutStrands > 0 && s.Output != "json" {
 		s.Say("this run found %s without a public strand, and so without endpoints; %s",
-			render.Counted(withoutStrands, "passport", "passports"), render.PrivateByDefault)
+			text.Counted(withoutStrands, "passport", "passports"), render.PrivateByDefault)
 	}
 	return err
 }
@@ -76,12 +77,12 @@ func recordLines(found lists.Answer) []string {
 		if p.Quorum != "none" {
 			first += " with quorum " + p.Quorum
 		}
-		first += render.After(", restarted after ", p.Restarted)
+		first += text.After(", restarted after ", p.Restarted)
 		if p.ZoneStale {
 			first += ", zoneStale"
 		}
 	} else {
-		first += render.After(", ", strings.Join(render.Caveats(r.Proof), "; "))
+		first += text.After(", ", strings.Join(render.Caveats(r.Proof), "; "))
 	}
 
 	lines := []string{first}

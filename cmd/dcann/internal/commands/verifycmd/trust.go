@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
@@ -86,11 +87,11 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 		return err
 	}
 
-	var text string
+	var file string
 	if old != nil {
-		text, err = replaceLogs(string(old), keys)
+		file, err = replaceLogs(string(old), keys)
 	} else {
-		text, err = firstTrust(keys, witnesses)
+		file, err = firstTrust(keys, witnesses)
 	}
 	if err != nil {
 		return program.ConfigError(err)
@@ -110,7 +111,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	if notes != nil {
 		s.Say("%s", strings.Join(notes, "; "))
 	}
-	return s.Show(map[string]string{"key": keys[0], "trust": text}, func(w io.Writer) { fmt.Fprint(w, program.VisibleLines(text)) })
+	return s.Show(map[string]string{"key": keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.VisibleLines(file)) })
 }
 
 // describeLog returns the verifier keys that the flags describe. Without them, it returns the key that the registry states, and
@@ -118,7 +119,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 func describeLog(ctx context.Context, opts *trustOptions) (keys []string, witnesses string, _ error) {
 	s := opts.session
 	if (len(opts.keys) == 0) != (opts.origin == "") {
-		return nil, "", program.Usagef("dcann trust needs both --key and --origin, or neither")
+		return nil, "", errtag.Usagef("dcann trust needs both --key and --origin, or neither")
 	}
 
 	for _, arg := range opts.keys {

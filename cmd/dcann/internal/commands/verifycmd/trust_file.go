@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -48,7 +48,7 @@ func replaceLogs(old string, keys []string) (string, error) {
 	}
 
 	if !replaced {
-		return "", program.Usagef("the file of --from has no log of country %q: check --from and --registry", country)
+		return "", errtag.Usagef("the file of --from has no log of country %q: check --from and --registry", country)
 	}
 	_, err := proof.ParseTrust([]byte(text.String()))
 	return text.String(), err

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
@@ -72,9 +73,9 @@ func runVerify(opts *verifyOptions) error {
 	s := opts.session
 	switch {
 	case len(opts.files) == 0:
-		return program.Usagef("dcann verify expects the file of a proof bundle, or - for standard input: dcann prove DID fetches one")
+		return errtag.Usagef("dcann verify expects the file of a proof bundle, or - for standard input: dcann prove DID fetches one")
 	case opts.at != "now" && opts.at != "seal":
-		return program.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
+		return errtag.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
 	}
 
 	v := &verifying{session: s, atSeal: opts.at == "seal"}

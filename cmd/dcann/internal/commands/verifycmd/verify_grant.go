@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -18,7 +18,7 @@ import (
 func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool) (render.ProvedView, error) {
 	passport := newestAbout(g.Iss, bundles)
 	if passport == nil {
-		return render.ProvedView{}, program.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
+		return render.ProvedView{}, errtag.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
 			"  dcann prove %s > passport.json\nand name it too: dcann verify passport.json GRANT", g.Iss)
 	}
 	if atSeal {
@@ -120,14 +120,14 @@ func describePermission(p grant.Permission) string {
 	}
 	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
 
-	text := strings.Join(actions, ", ") + ": " + classes
-	text += render.After(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
-	text += render.After("; only records of ", strings.Join(p.Shapes, ", "))
-	text += render.After(", since ", p.Since)
+	said := strings.Join(actions, ", ") + ": " + classes
+	said += text.After(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
+	said += text.After("; only records of ", strings.Join(p.Shapes, ", "))
+	said += text.After(", since ", p.Since)
 	if !p.Frequency.IsZero() {
-		text += "; at most " + p.Frequency.String()
+		said += "; at most " + p.Frequency.String()
 	}
-	return text
+	return said
 }
 
 func date(seconds int64) string { return render.When(time.Unix(seconds, 0)) }

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -89,7 +90,7 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 		}
 		return watchJournal(ctx, opts)
 	case len(opts.args) == 0 || opts.given("after") || opts.seals:
-		return program.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +
+		return errtag.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +
 			"--after and --seals cannot be used in this mode")
 	}
 	return watchAnswers(ctx, opts)

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
@@ -57,7 +58,7 @@ type watching struct {
 func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	s := opts.session
 	if opts.every < 0 {
-		return program.Usagef("--every is %v: expected more than 0", opts.every)
+		return errtag.Usagef("--every is %v: expected more than 0", opts.every)
 	}
 	w := &watching{session: s}
 	if w.items, w.malformed, err = watched(s, opts.args, opts.Flags); err != nil {
@@ -92,7 +93,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	}
 
 	if err := w.openStore(opts); err != nil {
-		return program.Usagef("%w: name another file with --state", err)
+		return errtag.Usagef("%w: name another file with --state", err)
 	}
 	defer func() { err = errors.Join(err, w.store.Close()) }()
 	return w.rounds(ctx, opts, p)
@@ -141,16 +142,16 @@ func watched(s *program.Session, args []string, flags lists.Flags) (items []list
 		it, err := l.Next()
 		switch {
 		case err == io.EOF && len(items) == 0 && wrong == 0:
-			return nil, 0, program.Usagef("%s is empty: there is nothing to watch", l.Name)
+			return nil, 0, errtag.Usagef("%s is empty: there is nothing to watch", l.Name)
 		case err == io.EOF && len(items) == 0:
-			return nil, 0, program.Usagef("there is no identifier to watch")
+			return nil, 0, errtag.Usagef("there is no identifier to watch")
 		case err == io.EOF:
 			if wrong > warnings {
 				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
 			}
 			return items, malformed, nil
 		case err != nil:
-			return nil, 0, program.Usage(err)
+			return nil, 0, errtag.Usage(err)
 		case it.Err != nil:
 			wrong++
 			if it.Text != "" {

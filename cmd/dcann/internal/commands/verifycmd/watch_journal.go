@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -24,7 +25,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	}
 	from, err := wire.ParseCursor(opts.after)
 	if err != nil {
-		return program.Usagef("--after %v", err)
+		return errtag.Usagef("--after %v", err)
 	}
 
 	reg, err := s.Network().Client()

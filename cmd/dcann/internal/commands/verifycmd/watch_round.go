@@ -124,17 +124,17 @@ func (w *watching) tellOfOutages(missing map[string]int, example map[string]stri
 
 // failure returns an error if the last round has left identifiers without an answer.
 func (w *watching) failure() error {
-	_, total, text := lists.Tally(w.missing)
+	_, total, causes := lists.Tally(w.missing)
 	var problems []string
 	if total > 0 {
-		problems = append(problems, fmt.Sprintf("%d of %d identifiers could not be resolved this time: %s", total, len(w.items), text))
+		problems = append(problems, fmt.Sprintf("%d of %d identifiers could not be resolved this time: %s", total, len(w.items), causes))
 	}
 	if w.untrusted > 0 {
 		problems = append(problems, fmt.Sprintf("%d of %d identifiers are not watched, since their country is not trusted: "+
 			"add it to --trust, or use --zone", w.untrusted, len(w.items)))
 	}
 	if w.malformed > 0 {
-		problems = append(problems, render.Counted(w.malformed, "line of the list has", "lines of the list have")+" a malformed identifier")
+		problems = append(problems, text.Counted(w.malformed, "line of the list has", "lines of the list have")+" a malformed identifier")
 	}
 
 	var kind registry.Kind

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:
@@ -41,7 +41,7 @@ func (w *watching) openStore(opts *watchOptions) (err error) {
 	if w.store, err = changes.Open(path); err != nil {
 		return err
 	}
-	w.session.Say("watching %s; the last answers are in %s", render.Counted(len(w.items), "identifier", "identifiers"), path)
+	w.session.Say("watching %s; the last answers are in %s", text.Counted(len(w.items), "identifier", "identifiers"), path)
 
 	if w.shared != "" {
 		now := w.session.Now()

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation/auditor"
 	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
@@ -74,7 +75,7 @@ func (r *auditorRole) Add(s *settings.Settings) {
 	s.Flags.BoolVar(&r.once, "once", false, "exit after auditing the published log, or on the first error")
 }
 
-var errWhatToAudit = program.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
+var errWhatToAudit = errtag.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
 
 func (r *auditorRole) Check(s *settings.Settings) error {
 	if len(s.Args) == 1 {
@@ -86,9 +87,9 @@ func (r *auditorRole) Check(s *settings.Settings) error {
 	lacksURLs := r.urls == "" && (r.key == "" || len(s.Args) == 1)
 	switch {
 	case (r.key == "") != (r.name == "") || r.key == "" && listens:
-		return program.Usagef("to cosign, dcann audit needs both --key and --name")
+		return errtag.Usagef("to cosign, dcann audit needs both --key and --name")
 	case r.once && r.key != "":
-		return program.Usagef("--once exits after one pass, but --key keeps running to answer the registry's cosigning requests: " +
+		return errtag.Usagef("--once exits after one pass, but --key keeps running to answer the registry's cosigning requests: " +
 			"use only one of them")
 	case len(s.Args) > 1 || lacksURLs:
 		return errWhatToAudit
@@ -186,7 +187,7 @@ func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*cli
 	for url := range strings.SplitSeq(urls, ",") {
 		node, err := client.New(url, o)
 		if err != nil {
-			return nil, program.Usage(err)
+			return nil, errtag.Usage(err)
 		}
 		nodes = append(nodes, node)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
@@ -38,7 +39,7 @@ submit an old checkpoint to a witness that has not seen a newer one.`,
 			}
 			f, err := os.Open(args[0])
 			if err != nil {
-				return program.Usage(err)
+				return errtag.Usage(err)
 			}
 			defer f.Close()
 			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {

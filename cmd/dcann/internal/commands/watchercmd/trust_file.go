@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/proof"
@@ -22,7 +23,7 @@ func readTrust(a *program.Session, parse func([]byte) (*proof.Trust, error)) (*p
 	}
 	trust, err := parse(text)
 	if err != nil {
-		return nil, program.Usagef("%s: %w", path, err)
+		return nil, errtag.Usagef("%s: %w", path, err)
 	}
 	return trust, nil
 }

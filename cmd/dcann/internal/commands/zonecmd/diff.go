@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // showProposal prints what p changes in the zone base, and who must still sign. base is nil for the first proposal.
@@ -96,7 +96,7 @@ func (s *signedLines) addCountries(cs federation.Countries) {
 		s.add("test network: yes")
 	}
 	s.add("required cosignatures: %s, %s",
-		render.Counted(cs.Quorum.Witnesses, "witness", "witnesses"), render.Counted(cs.Quorum.Auditors, "auditor", "auditors"))
+		text.Counted(cs.Quorum.Witnesses, "witness", "witnesses"), text.Counted(cs.Quorum.Auditors, "auditor", "auditors"))
 	for _, a := range cs.Auditors {
 		s.add("auditor: %s at %s", a.Key, a.URL)
 	}

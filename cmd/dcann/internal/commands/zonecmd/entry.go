@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 )
@@ -95,11 +96,11 @@ func (o *entryOptions) parse() error {
 	entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(o.cosigner, "@")
 	switch {
 	case o.cosigner != "" && entry.Cosigner.URL == "":
-		return program.Usagef("--cosigner %q: expected KEY@URL", o.cosigner)
+		return errtag.Usagef("--cosigner %q: expected KEY@URL", o.cosigner)
 	case o.cosigner != "" && entry.DropCosigner:
-		return program.Usagef("give --cosigner or --drop-cosigner, but not both")
+		return errtag.Usagef("give --cosigner or --drop-cosigner, but not both")
 	case o.successor != "" && (entry.Operator == "" || entry.Contact == ""):
-		return program.Usagef("--successor needs --operator and --contact, because a new operator inherits nothing")
+		return errtag.Usagef("--successor needs --operator and --contact, because a new operator inherits nothing")
 	}
 	return setWitnessedBy(entry, o.witnessedBy)
 }
@@ -113,7 +114,7 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read ReadNod
 
 	voter, err := readCluster(s, &entry.Country, o.dir, read)
 	if err != nil {
-		return program.Usagef("--cluster %s: %w", o.dir, err)
+		return errtag.Usagef("--cluster %s: %w", o.dir, err)
 	}
 
 	var answers []endpointAnswer
@@ -144,7 +145,7 @@ func setWitnessedBy(entry *board.Entry, codes []string) error {
 	for _, typed := range codes {
 		code, err := input.Country(typed)
 		if err != nil {
-			return program.Usagef("--witnessed-by: %w", err)
+			return errtag.Usagef("--witnessed-by: %w", err)
 		}
 		entry.WitnessedBy = append(entry.WitnessedBy, code)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/jws"
@@ -44,7 +45,7 @@ func (k *keyFlags) apply(s *program.Session, entry *board.Entry) error {
 			return err
 		}
 		if key == "" {
-			return program.Usagef("--add-checkpoint-key %s: expected an Ed25519 key", arg)
+			return errtag.Usagef("--add-checkpoint-key %s: expected an Ed25519 key", arg)
 		}
 		if !lists(entry, key) {
 			entry.Logs = append(entry.Logs, federation.Log{Key: key})
@@ -73,7 +74,7 @@ func dropKey(s *program.Session, entry *board.Entry, arg, origin string) error {
 
 	for _, key := range forms {
 		if lists(entry, key) {
-			return program.Usagef("--drop-key %s: the registry still uses this key, and no lookup would verify without it. "+
+			return errtag.Usagef("--drop-key %s: the registry still uses this key, and no lookup would verify without it. "+
 				"First withdraw it with dcann policy next, or install another checkpoint key", arg)
 		}
 		if key != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -36,7 +37,7 @@ func addKeys(ctx context.Context, s *program.Session, entry *board.Entry, dir st
 		epoch = latestEpoch(s, entry.Code, answers)
 		err = addPolicyKeys(ctx, s, entry, policyRoot{country: entry.Code, own: own}, epoch, answers)
 	default:
-		return program.Usagef("the configuration of node %s lacks the setting 'policy', and no endpoint's policy has a key of %s: "+
+		return errtag.Usagef("the configuration of node %s lacks the setting 'policy', and no endpoint's policy has a key of %s: "+
 			"if you are taking over the country from another operator, or keep your accreditation key elsewhere, add --successor",
 			voter.Name, dir)
 	}
@@ -92,7 +93,7 @@ func addSuccessorKeys(ctx context.Context, s *program.Session, entry *board.Entr
 		return 0, err
 	}
 	if who.Timeline == nil || len(who.FormerCheckpoints) == 0 {
-		return 0, program.Usagef("--successor is only for a registry that was restored from a backup, " +
+		return 0, errtag.Usagef("--successor is only for a registry that was restored from a backup, " +
 			"but the registry at --registry reports no log from before a restore")
 	}
 

@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
@@ -98,7 +99,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	const needFile = "config tls-cert tls-key ready-file log-format log-level shutdown-delay shutdown-grace trusted-proxies"
 	for name := range strings.FieldsSeq(needFile) {
 		if c.Flag(name).Changed {
-			return program.Usagef("--systemd-unit cannot be used with --%s: put the settings in a file, "+
+			return errtag.Usagef("--systemd-unit cannot be used with --%s: put the settings in a file, "+
 				"and use dcann zone keep systemd-unit --config FILE", name)
 		}
 	}
@@ -107,7 +108,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	data := value("data")
 	address := value("http")
 	if dir == "" || data == "" || value("key") == "" {
-		return program.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
+		return errtag.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
 	}
 
 	s.PassphraseFile = value("passphrase-file")
@@ -150,7 +151,7 @@ func (k *keeper) Check(s *settings.Settings) (err error) {
 	}
 
 	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
-		return program.Usagef("--data %s is inside --dir: choose a separate directory, "+
+		return errtag.Usagef("--data %s is inside --dir: choose a separate directory, "+
 			"so that restoring --dir from a backup does not also roll back --data",
 			s.Service.Data)
 	}
@@ -166,7 +167,7 @@ func (k *keeper) Load(s *settings.Settings) (err error) {
 		return err
 	}
 	if k.root, err = federation.Read(context.Background(), federation.Dir(k.dir), federation.RoleFile("root", 1)); err != nil {
-		return program.Usagef("--dir: %v: expected a directory written by dcann zone publish", err)
+		return errtag.Usagef("--dir: %v: expected a directory written by dcann zone publish", err)
 	}
 	if k.once {
 		return nil

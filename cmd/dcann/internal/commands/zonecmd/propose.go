@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -126,7 +127,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 
 	c.RunE = func(*cobra.Command, []string) error {
 		if change.overwrite && len(change.countries) == 0 {
-			return program.Usagef("--overwrite needs --country, with the entry that replaces the published one")
+			return errtag.Usagef("--overwrite needs --country, with the entry that replaces the published one")
 		}
 		base, err := board.Published(change.dir, nil)
 		if err != nil {
@@ -142,7 +143,7 @@ func (c *changes) propose(base *federation.Zone) error {
 	p := board.Propose(base, c.Now())
 	p.Countries.Test = p.Countries.Test || c.test
 	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p, base)); err != nil {
-		return program.Usage(err)
+		return errtag.Usage(err)
 	}
 
 	if base == nil && !c.flags.Changed("need-auditors") {
@@ -152,9 +153,9 @@ func (c *changes) propose(base *federation.Zone) error {
 	if err := p.Check(base, c.Now()); err != nil {
 		p.Countries.Test = true
 		if base == nil && p.Check(base, c.Now()) == nil {
-			return program.Usagef("%w: to create a test network, add --test", err)
+			return errtag.Usagef("%w: to create a test network, add --test", err)
 		}
-		return program.Usagef("%w: see dcann zone propose --help", err)
+		return errtag.Usagef("%w: see dcann zone propose --help", err)
 	}
 
 	text, err := p.JSON()
@@ -162,7 +163,7 @@ func (c *changes) propose(base *federation.Zone) error {
 		err = c.Write(c.out, text, 0o644)
 	}
 	if err != nil {
-		return program.Usagef("--out: %w", err)
+		return errtag.Usagef("--out: %w", err)
 	}
 	return showProposal(c.Session, p, base, c.out)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/retry"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
@@ -69,7 +70,7 @@ func (st status) show(s *program.Session) error {
 					line("", "evidence: %s", f.Evidence)
 				}
 				for _, warning := range f.NodeWarnings {
-					line("", "a node says: %s", program.Visible(warning))
+					line("", "a node says: %s", text.Visible(warning))
 				}
 			}
 		}

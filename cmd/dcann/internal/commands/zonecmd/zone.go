@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -57,7 +58,7 @@ should generate and keep their keys on an offline machine.`,
 			err = wallet.CreateKey(out, key)
 		}
 		if err != nil {
-			return program.Usage(err)
+			return errtag.Usage(err)
 		}
 
 		public := key.Public().Multikey()
@@ -126,7 +127,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 
 func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 	if dir == "" || rootFile == "" {
-		return nil, program.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
+		return nil, errtag.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
 	}
 	root, err := program.ReadJSON(rootFile, federation.MaxRole)
 	if err != nil {
@@ -208,7 +209,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 // readCopies returns the first proposal with the signatures of all. Those for another proposal do not count.
 func readCopies(paths []string) (p *board.Proposal, err error) {
 	if len(paths) == 0 {
-		return nil, program.Usagef("dcann zone publish expects the file of a proposal")
+		return nil, errtag.Usagef("dcann zone publish expects the file of a proposal")
 	}
 
 	all := map[jws.Multikey]board.Signatures{}
@@ -229,7 +230,7 @@ func readProposal(path string) (*board.Proposal, error) {
 	}
 	p, err := board.ParseProposal(text)
 	if err != nil {
-		return nil, program.Usagef("%s: %w", path, err)
+		return nil, errtag.Usagef("%s: %w", path, err)
 	}
 	return p, nil
 }

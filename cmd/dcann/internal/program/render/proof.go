@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/merkle"
@@ -86,7 +87,7 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 	}
 
 	v.AddProved("the log has %s about this subject, whose status is %d",
-		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
+		text.Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
 	switch merkle.Type(s.Opening.Status) {
 	case merkle.TypeAccepted:
 		v.AddProved("if the subject is a strand, its provider has accepted it")
@@ -125,7 +126,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	} else {
 		v.AddProved("the passport is %s, and its head is %s", l.Status, l.Head)
 	}
-	v.AddProved("it has %s, validly signed, with none missing", Counted(len(operations), "operation", "operations"))
+	v.AddProved("it has %s, validly signed, with none missing", text.Counted(len(operations), "operation", "operations"))
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
@@ -139,13 +140,13 @@ func WriteRecord(w io.Writer, r wire.Record) {
 
 	s := Shown(r)
 	if o := r.Organisation; o != nil {
-		line("status", "%s, epoch %d%s", Status(r), o.Epoch, After(", ", o.Reason))
+		line("status", "%s, epoch %d%s", Status(r), o.Epoch, text.After(", ", o.Reason))
 		if decline.Reapplied(o.Status, o.Reason, r.Seq) {
 			line("", "the record has changed since, so the application waits for a new decision")
 		} else if decline.Is(o.Status, o.Reason) {
 			line("", "to apply again, correct the record with dcann org update")
 		}
-		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, After(", ", s.Domain), After(", LEI ", s.LEI))
+		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, text.After(", ", s.Domain), text.After(", LEI ", s.LEI))
 		line("roles", "%s", strings.Join(s.Roles, ", "))
 	}
 	for _, e := range s.Endpoints {

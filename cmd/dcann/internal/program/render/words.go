@@ -1,7 +1,6 @@
 package render
 
 import (
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -19,14 +18,6 @@ func Gives(o *grant.Offer) string {
 		return "nothing"
 	}
 	return o.Consideration.String()
-}
-
-// After returns lead and s, or nothing if s is empty.
-func After(lead, s string) string {
-	if s == "" {
-		return ""
-	}
-	return lead + s
 }
 
 // ShowTable shows a list: as JSON, or as a table with a row for each element. An empty table has no head.
@@ -47,14 +38,6 @@ func WriteTable[T any](w io.Writer, list []T, head string, row func(T) []string)
 
 // When formats a time as RFC 3339 in UTC.
 func When(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-
-// Counted returns a number with its noun, such as "1 file" or "2 files".
-func Counted(n int, one, several string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, several)
-}
 
 // Join is strings.Join for any type of string.
 func Join[T ~string](list []T, separator string) string {

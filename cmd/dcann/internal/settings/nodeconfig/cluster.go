@@ -5,7 +5,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
@@ -26,7 +26,7 @@ func ParsePeers(texts []string) (peers []peerrpc.Peer, _ error) {
 	for _, text := range texts {
 		p, err := ParsePeer(text)
 		if err != nil {
-			return nil, program.Usagef("--node %w", err)
+			return nil, errtag.Usagef("--node %w", err)
 		}
 		peers = append(peers, p)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry/wire"
@@ -43,7 +44,7 @@ func parseNetworkLimits(values []string) (limits []api.NetworkLimit, _ error) {
 		network, networkErr := settings.ParseNetwork(key)
 		perHour, numberErr := strconv.Atoi(input.Whole(value))
 		if networkErr != nil || numberErr != nil {
-			return nil, program.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
+			return nil, errtag.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
 				"and its creations per hour, such as 192.0.2.0/24=50000", entry)
 		}
 		limits = append(limits, api.NetworkLimit{Network: network.Masked(), PerHour: perHour})
@@ -57,10 +58,10 @@ func parseWithhold(values []string) (all []wire.Withholding, _ error) {
 		key, value, _ := strings.Cut(entry, "=")
 		id, err := input.ID(key)
 		if err != nil {
-			return nil, program.Usagef("the setting 'withhold' has %q: expected DID=REFERENCE: %v", entry, err)
+			return nil, errtag.Usagef("the setting 'withhold' has %q: expected DID=REFERENCE: %v", entry, err)
 		}
 		if hasID(value) {
-			return nil, program.Usagef("the setting 'withhold' has an identifier in the reference for %s: separate entries by commas", id)
+			return nil, errtag.Usagef("the setting 'withhold' has an identifier in the reference for %s: separate entries by commas", id)
 		}
 
 		plain := string(input.PlainSpaces([]byte(value)))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/clock"
@@ -78,7 +79,7 @@ func (s *Settings) NodeConfig() (node.Config, error) {
 	}
 
 	if err := s.Config.Validate(); err != nil {
-		return node.Config{}, program.Usage(err)
+		return node.Config{}, errtag.Usage(err)
 	}
 	return s.Config, nil
 }

@@ -1,0 +1,25 @@
+package errtag
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// UsageError marks a mistake in the options or the settings that a user has given.
+type UsageError struct{ Err error }
+
+func (e UsageError) Error() string { return e.Err.Error() }
+func (e UsageError) Unwrap() error { return e.Err }
+
+// Usage makes err a usage error, unless it is the outage of a key's signer.
+func Usage(err error) error {
+	if errors.Is(err, jws.ErrExternalSigner) {
+		return err
+	}
+	return UsageError{Err: err}
+}
+
+// Usagef returns a usage error with this text.
+func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }

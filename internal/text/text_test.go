@@ -1,0 +1,24 @@
+package text
+
+import "testing"
+
+// Visible escapes all that a terminal would act on: control characters, marks of text direction, and invalid UTF-8.
+func TestVisible(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ text, want string }{
+		{"Vault “Ünö” 数据 …", "Vault “Ünö” 数据 …"},
+		{"\x1b[2Jgone", `\x1b[2Jgone`},
+		{"a\r\nb\tc", `a\r\nb\tc`},
+		{"\u009b31m", `\u009b31m`},
+		{"did:\u202eevil\u2066", `did:\u202eevil\u2066`},
+		{"line\u2028end", `line\u2028end`},
+		{"\xff\x9b", `\xff\x9b`},
+	} {
+		if got := Visible(tt.text); got != tt.want {
+			t.Errorf("%q is shown as %q: expected %q", tt.text, got, tt.want)
+		}
+	}
+	if got := VisibleLines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
+		t.Errorf("VisibleLines gives %q: expected the newline unchanged, and ESC escaped", got)
+	}
+}
