@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
