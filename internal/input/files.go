@@ -4,7 +4,9 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"io"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -48,4 +50,16 @@ func Certificates(saved []byte, name string) (blocks []byte, err error) {
 	}
 	text, err := Text(saved, name)
 	return PEM(text), err
+}
+
+// ReadLimited reads a stream whose exact bytes count, and refuses more than limit bytes. Its errors are usage errors.
+func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+	if err == nil && len(text) > limit {
+		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+	}
+	if err != nil {
+		return nil, errtag.Usage(err)
+	}
+	return text, nil
 }

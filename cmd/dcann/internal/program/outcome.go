@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 )
 
 // outcome is what a run learns on its way about whether the whole job is done.
@@ -33,7 +34,7 @@ func (s *Session) RefusePassphrase(advice string, laterKeys ...string) error {
 	}
 	for _, name := range laterKeys {
 		file, _ := s.Keyring().KeyPath(name)
-		if key, _ := PeekKey(file); key.Sealed {
+		if key, _ := keyring.PeekKey(file); key.Sealed {
 			return nil
 		}
 	}

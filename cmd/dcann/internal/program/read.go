@@ -73,19 +73,7 @@ func ReadAtMost(path string, limit int) ([]byte, error) {
 		return nil, errtag.Usage(err)
 	}
 	defer f.Close()
-	return ReadLimited(f, path, limit)
-}
-
-// ReadLimited is ReadAtMost for a stream.
-func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
-	if err == nil && len(text) > limit {
-		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
-	}
-	if err != nil {
-		return nil, errtag.Usage(err)
-	}
-	return text, nil
+	return input.ReadLimited(f, path, limit)
 }
 
 // MaxGrantFile is the size in bytes of the largest file of a grant. The file also has the grant's successors.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -57,7 +58,7 @@ type Session struct {
 	outcome outcome
 
 	parts   sync.Once // ties keyring and network to this session
-	keyring Keyring
+	keyring *keyring.Keyring
 	network Network
 	zone    sharedZone
 	saying  sync.Mutex
@@ -73,9 +74,9 @@ type Command interface {
 }
 
 // Keyring returns the reader of this run's keys.
-func (s *Session) Keyring() *Keyring {
+func (s *Session) Keyring() *keyring.Keyring {
 	s.parts.Do(s.tieParts)
-	return &s.keyring
+	return s.keyring
 }
 
 // Network returns the maker of this run's clients and transports.
@@ -85,7 +86,7 @@ func (s *Session) Network() *Network {
 }
 
 func (s *Session) tieParts() {
-	s.keyring.session = s
+	s.keyring = keyring.New(keyringEnv{s})
 	s.network.session = s
 	s.network.life, s.network.end = context.WithCancel(context.Background())
 }

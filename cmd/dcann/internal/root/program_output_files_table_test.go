@@ -29,7 +29,7 @@ var directWriters = map[string]string{
 	"the program chooses the names": "apps/demo/ accreditation/desk/ apps/companycmd/fetch_once.go " +
 		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/verifycmd/watch_state.go commands/benchcmd/store.go " +
 		"commands/watchercmd/checks.go commands/operatorcmd/dir.go commands/zonecmd/zone.go",
-	"it opens the console": "program/passphrase.go",
+	"it opens the console": "program/keyring_env.go",
 }
 
 var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +

@@ -9,10 +9,11 @@ import (
 	"os"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/keyring"
 )
 
 // readClientKey reads the key of private_key_jwt: a key of dcann key new, or an RSA key, which some providers demand.
-func readClientKey(ring *program.Keyring, file string) (crypto.Signer, error) {
+func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
 	text, _ := program.ReadText(file, 16<<10) // ReadKey reports a file that cannot be read
 	if key, isRSA := parseKey(text).(*rsa.PrivateKey); isRSA {
 		if key.N.BitLen() < 2048 {

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/internal/text"
 )
@@ -184,6 +185,6 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 			program.ByteCount(limit))
 	}
 
-	content, err = program.ReadLimited(r, file, limit)
+	content, err = input.ReadLimited(r, file, limit)
 	return content, sealed, err
 }

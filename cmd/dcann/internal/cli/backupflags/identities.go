@@ -45,7 +45,7 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 	var saved []byte
 	var err error
 	if path == "-" {
-		saved, err = program.ReadLimited(s.Stdin, "standard input", maxKeyFile)
+		saved, err = input.ReadLimited(s.Stdin, "standard input", maxKeyFile)
 	} else {
 		saved, err = program.ReadAtMost(path, maxKeyFile)
 	}

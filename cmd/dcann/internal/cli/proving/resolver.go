@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/node/api"
@@ -28,7 +29,7 @@ import (
 )
 
 // SignKeyOf finds the id under which a company lists a key.
-func SignKeyOf(own *resolver.Result, key program.Signer) (grant.Signer, error) {
+func SignKeyOf(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -31,7 +32,7 @@ func NewChange(s *program.Session) Change { return Change{Prompt: NewPrompt(s)} 
 type Next func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
 
 // Key reads the key that signs the change.
-func (c *Change) Key() (program.Signer, error) {
+func (c *Change) Key() (keyring.Signer, error) {
 	key, err := c.Session.Keyring().Key(c.KeyFile)
 	key.Kept = key.Kept || c.OwnKey
 	return key, err

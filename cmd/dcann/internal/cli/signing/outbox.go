@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -43,7 +44,7 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 
 // findOutbox opens the outbox with this name. It is in the directory of --outbox if that is given. Otherwise it
 // is beside the key's file, or in the wallet directory if the key is kept there or its directory is read-only.
-func findOutbox(ctx context.Context, s *program.Session, key program.Signer, name string) (*wallet.Outbox, error) {
+func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, name string) (*wallet.Outbox, error) {
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })
 	}

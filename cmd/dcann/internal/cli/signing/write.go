@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -21,7 +22,7 @@ import (
 
 // Submission is one signed object that a command sends.
 type Submission struct {
-	Key   program.Signer // signs the object, and determines where its outbox is
+	Key   keyring.Signer // signs the object, and determines where its outbox is
 	About registry.ID    // the record that is changed; empty for a new one
 	Sign  func(context.Context, Context) (wallet.Letter, error)
 

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -34,11 +35,11 @@ type keyView struct {
 	Sealed    bool          `json:"sealed,omitzero"` // key list leaves Key and Algorithm empty then
 }
 
-func viewOf(k program.KeyFile) keyView {
+func viewOf(k keyring.KeyFile) keyView {
 	return keyView{Key: k.Public.Multikey(), Algorithm: k.Public.Algorithm(), File: k.Path, Sealed: k.Sealed}
 }
 
-func showKey(s *program.Session, k program.KeyFile) error {
+func showKey(s *program.Session, k keyring.KeyFile) error {
 	v := viewOf(k)
 	return s.ShowName(v, "public key", string(v.Key))
 }
@@ -56,7 +57,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 
 func runShow(s *program.Session, name string) error {
 	file, _ := s.Keyring().KeyPath(name)
-	key, err := program.PeekKey(file)
+	key, err := keyring.PeekKey(file)
 	if err == nil && key.Public.Multikey() == "" { // the seal hides the public half too
 		key, err = s.Keyring().Unsealed(key)
 	}
@@ -87,7 +88,7 @@ func runList(s *program.Session) error {
 	var rows [][]string
 	for _, name := range names {
 		file, _ := s.Wallet.KeyFile(name)
-		key, err := program.PeekKey(file)
+		key, err := keyring.PeekKey(file)
 		if err != nil {
 			return errtag.Usage(err)
 		}

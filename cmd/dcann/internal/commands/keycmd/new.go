@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -80,7 +81,7 @@ func runNew(opts *newOptions) error {
 	}
 
 	s.Say("wrote the private key to %s: keep it safe, since it cannot be recovered", file)
-	return showKey(s, program.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
+	return showKey(s, keyring.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
 }
 
 // createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/keyring"
 )
 
 type sealOptions struct {
@@ -56,7 +57,7 @@ func runSeal(opts *sealOptions) error {
 	if err != nil {
 		return err
 	}
-	return rewriteKeys(s, keys, "sealed", func(k *program.KeyFile) ([]byte, error) {
+	return rewriteKeys(s, keys, "sealed", func(k *keyring.KeyFile) ([]byte, error) {
 		k.Sealed = true
 		return keyfile.Seal(k.Plain, passphrase)
 	})
@@ -79,21 +80,21 @@ func runUnseal(s *program.Session, names []string) error {
 	if err != nil {
 		return errtag.Usage(err)
 	}
-	return rewriteKeys(s, keys, "took the passphrase off", func(k *program.KeyFile) ([]byte, error) {
+	return rewriteKeys(s, keys, "took the passphrase off", func(k *keyring.KeyFile) ([]byte, error) {
 		k.Sealed = false
 		return k.Plain, nil
 	})
 }
 
 // openToRewrite opens all keys before any is changed. sealed reports whether one of them has a passphrase.
-func openToRewrite(s *program.Session, names []string) (keys []program.KeyFile, sealed bool, _ error) {
+func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, sealed bool, _ error) {
 	for _, name := range names {
 		file, _ := s.Keyring().KeyPath(name)
 		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 			return nil, false, fmt.Errorf("%s is not a regular file", file)
 		}
 
-		k, err := program.PeekKey(file)
+		k, err := keyring.PeekKey(file)
 		if err == nil && k.Sealed && k.Public.Multikey() != "" {
 			return nil, false, fmt.Errorf("%s has an OpenSSH passphrase: change it with ssh-keygen -p", file)
 		} else if err == nil {
@@ -114,7 +115,7 @@ func openToRewrite(s *program.Session, names []string) (keys []program.KeyFile, 
 
 // rewriteKeys replaces each file whole, also behind a symbolic link. The new file has the owner of the old one, so a
 // server can still read a key that root has sealed.
-func rewriteKeys(s *program.Session, keys []program.KeyFile, did string, content func(*program.KeyFile) ([]byte, error)) error {
+func rewriteKeys(s *program.Session, keys []keyring.KeyFile, did string, content func(*keyring.KeyFile) ([]byte, error)) error {
 	var views []keyView
 	for _, k := range keys {
 		text, err := content(&k)

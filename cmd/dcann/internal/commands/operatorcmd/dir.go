@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/internal/pemfile"
@@ -270,7 +271,7 @@ func (d *clusterDir) takeCheckpointKey(members []member) error {
 		return nil
 	}
 	d.LogHost = members[i].config.LogHost
-	key, err := program.PeekKey(members[i].config.CheckpointKey)
+	key, err := keyring.PeekKey(members[i].config.CheckpointKey)
 	if err != nil {
 		return errtag.Usagef("%s: checkpoint-key: %w", members[i].file, err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 )
 
 // listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all
@@ -66,7 +67,7 @@ func checkInheritedKeys(a *program.Session, voters, members []member, settings [
 // publicKeys returns the keys of the setting checkpoint-key or backup-recipients in a comparable form, or "" if they are unknown.
 func (m member) publicKeys(setting string) string {
 	if setting == "checkpoint-key" {
-		key, err := program.PeekKey(m.config.CheckpointKey)
+		key, err := keyring.PeekKey(m.config.CheckpointKey)
 		if err != nil {
 			return ""
 		}

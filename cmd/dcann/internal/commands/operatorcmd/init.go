@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -272,7 +273,7 @@ func firstCheckpointKey(a *program.Session, name string) ([]byte, error) {
 	}
 
 	file, _ := a.Keyring().KeyPath(name)
-	key, err := program.PeekKey(file)
+	key, err := keyring.PeekKey(file)
 	switch {
 	case err != nil:
 		return nil, errtag.Usagef("--checkpoint-key: %w", err)

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/restore"
 	"github.com/dcann/dcann/node/state"
@@ -46,7 +47,7 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 	if keyFile == "" && config.Dev {
 		keyFile = filepath.Join(config.Data, node.CheckpointKeyFile)
 	}
-	trust.Keys = append(trust.Keys, ownKey(keyFile, program.PeekKey), policyKeys(config.Policy), zoneKeys(config),
+	trust.Keys = append(trust.Keys, ownKey(keyFile, keyring.PeekKey), policyKeys(config.Policy), zoneKeys(config),
 		ownKey(keyFile, a.Keyring().OpenKey))
 	return trust, nil
 }
@@ -72,7 +73,7 @@ func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 }
 
 // ownKey is the source of the node's checkpoint key. It has none for a sealed key that read leaves sealed.
-func ownKey(path string, read func(string) (program.KeyFile, error)) restore.KeySource {
+func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.KeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		if path == "" {
 			return nil, nil

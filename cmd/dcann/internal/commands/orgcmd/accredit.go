@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -173,7 +174,7 @@ func fetchOne(ctx context.Context, c *client.Client, arg string, update *registr
 	return accreditation.FetchApplication(ctx, c, id)
 }
 
-func accreditOne(ctx context.Context, o *accreditOptions, key program.Signer, asked *accreditation.Application) error {
+func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, asked *accreditation.Application) error {
 	e := asked.Entry()
 	if err := o.examiner.check(ctx, e); err != nil {
 		return err

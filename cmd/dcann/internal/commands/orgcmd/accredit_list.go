@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 )
@@ -88,7 +89,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	return nil
 }
 
-func accreditList(ctx context.Context, o *accreditOptions, key program.Signer, args []string) error {
+func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, args []string) error {
 	all, err := readApplicants(o.session, args, o.list)
 	if err != nil {
 		return err
@@ -144,7 +145,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key program.Signer, a
 }
 
 // finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
-func (o *accreditOptions) finish(ctx context.Context, key program.Signer,
+func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
 	s := o.session
 	c := o.examiner.client

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -125,7 +126,7 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 }
 
 // read checks the reason, and reads the key if a flag names one.
-func (o *statusOptions) read() (key program.Signer, _ error) {
+func (o *statusOptions) read() (key keyring.Signer, _ error) {
 	if err := names.CheckText(o.reason); err != nil {
 		return key, errtag.Usagef("--reason %q: %v", o.reason, err)
 	}
@@ -138,7 +139,7 @@ func (o *statusOptions) read() (key program.Signer, _ error) {
 	return o.session.Keyring().Key(o.keyFile)
 }
 
-func (o *statusOptions) send(ctx context.Context, key program.Signer, id registry.ID,
+func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registry.ID,
 	sign func(context.Context, signing.Context) (wallet.Letter, error)) error {
 	s := o.session
 	_, result, err := signing.Write(ctx, s, signing.Submission{Key: key, About: id, Sign: sign})

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -198,8 +199,8 @@ func warnOfOtherCheckpointKeys(s *program.Session, voter Node, nodes []Node) {
 			continue
 		}
 
-		chosen, chosenErr := program.PeekKey(voter.CheckpointKey)
-		other, otherErr := program.PeekKey(n.CheckpointKey)
+		chosen, chosenErr := keyring.PeekKey(voter.CheckpointKey)
+		other, otherErr := keyring.PeekKey(n.CheckpointKey)
 		if chosenErr == nil && otherErr == nil && chosen.Public.Multikey() != other.Public.Multikey() {
 			s.Say("WARNING: the entry has the checkpoint key of %s, but %s has another, so one may be retired: "+
 				"correct the outdated copy, or delete its directory if that node was removed", voter.Name, n.Name)

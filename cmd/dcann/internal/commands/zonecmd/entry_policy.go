@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -177,7 +178,7 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 			continue
 		}
-		if file, err := program.PeekKey(path); err == nil {
+		if file, err := keyring.PeekKey(path); err == nil {
 			keys = append(keys, file.Public.Multikey())
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/server"
@@ -40,7 +41,7 @@ type keeper struct {
 	dir, keyName string
 	once         bool
 
-	key  program.Signer // set by Load
+	key  keyring.Signer // set by Load
 	root []byte         // the same
 
 	now     func() time.Time

@@ -1,10 +1,11 @@
-package program
+package keyring
 
 import (
 	"errors"
 	"fmt"
 
 	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -32,7 +33,7 @@ func PeekKey(path string) (KeyFile, error) {
 	}
 
 	k := KeyFile{Path: path}
-	if k.Saved, err = ReadLimited(f, path, keyfile.MaxBytes); err != nil {
+	if k.Saved, err = input.ReadLimited(f, path, keyfile.MaxBytes); err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
 	}
 
@@ -86,7 +87,7 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 	return k, nil
 }
 
-// unsealing is the result of Session.Unseal.
+// unsealing is the result of Keyring.Unseal.
 type unsealing struct {
 	plain []byte
 	err   error

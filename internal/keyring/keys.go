@@ -1,4 +1,4 @@
-package program
+package keyring
 
 import (
 	"errors"
@@ -10,17 +10,38 @@ import (
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
 )
+
+// Env is what a Keyring needs from its caller. Each method is called only when its result is needed, so the caller may still
+// be reading its settings when it makes the Keyring.
+type Env interface {
+	// WalletDir returns the directory in which keys are found by name. It is empty if there is none.
+	WalletDir() wallet.Dir
+
+	// GivenPassphrase returns the path of a file whose first line is the passphrase, and the passphrase that counts if there is no
+	// such path. Both may be empty.
+	GivenPassphrase() (file, passphrase string)
+
+	// AskSecret reads a line from a person without showing it. The error is ErrNoTerminal if there is nobody to ask.
+	AskSecret(prompt string) (string, error)
+
+	// Say reports a mistyped passphrase.
+	Say(format string, args ...any)
+}
 
 // Keyring finds and reads the keys of one run. It asks for each passphrase once.
 type Keyring struct {
-	session    *Session
+	env        Env
 	passphrase string               // the one that was given, or typed last
 	unsealed   map[string]unsealing // by the content of the file
 
 	unattended bool
 	agentKeys  []jws.PrivateKey
 }
+
+// New returns a keyring that has read no key yet.
+func New(env Env) *Keyring { return &Keyring{env: env} }
 
 // Signer is a private key and the name of its file. Pass it on instead of reading the file again, because the
 // file may be a pipe.
@@ -48,7 +69,7 @@ func (ring *Keyring) KeyPath(name string) (file string, kept bool) {
 	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
 		return name, false
 	}
-	file, ok := ring.session.Wallet.KeyFile(name)
+	file, ok := ring.env.WalletDir().KeyFile(name)
 	if !ok {
 		return name, false
 	}
@@ -101,7 +122,7 @@ func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 
 // nearKey returns the end of a message that names a key of the wallet directory that name may mean.
 func (ring *Keyring) nearKey(name string) string {
-	names, _ := ring.session.Wallet.Keys()
+	names, _ := ring.env.WalletDir().Keys()
 	return input.DidYouMean(name, names)
 }
 

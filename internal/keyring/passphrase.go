@@ -1,32 +1,20 @@
-package program
+package keyring
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"runtime"
 	"strings"
-	"syscall"
 
-	"golang.org/x/term"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
-	"github.com/dcann/dcann/internal/text"
 )
 
-// PassphraseVariable holds the passphrase of sealed keys. No flag does: other users can see a command line.
-const PassphraseVariable = VariablePrefix + "PASSPHRASE"
-
-// PassphraseUsage is the help of --passphrase-file.
-const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseVariable + ", or prompt)"
-
-var errNoPassphrase = errors.New("there is no terminal to ask for the passphrase: give --passphrase-file, or set " +
-	PassphraseVariable)
+// ErrNoTerminal is the error of Env.AskSecret if there is nobody to ask.
+var ErrNoTerminal = errors.New("there is no terminal to ask for the passphrase")
 
 // Unseal is keyfile.Unseal for the file at path. It tries the passphrase that is known, and asks only if none was given.
 func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) {
@@ -43,7 +31,7 @@ func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) 
 	}
 
 	for tries := 3; ; tries-- {
-		typed, err := ring.askSecret("Passphrase of " + path)
+		typed, err := ring.env.AskSecret("Passphrase of " + path)
 		if err != nil {
 			return nil, fmt.Errorf("%w, and %w", keyfile.ErrSealed, err)
 		}
@@ -52,7 +40,7 @@ func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) 
 			ring.passphrase = typed
 			return plain, err
 		}
-		ring.session.Say("%v", err)
+		ring.env.Say("%v", err)
 	}
 }
 
@@ -69,13 +57,13 @@ func unsealTyped(file []byte, passphrase string) ([]byte, error) {
 
 // givenPassphrase takes the passphrase from --passphrase-file or the environment, if there is one.
 func (ring *Keyring) givenPassphrase() (given bool, err error) {
-	ring.session.notePassphraseUsed()
-	if ring.passphrase == "" && ring.session.PassphraseFile != "" {
-		ring.passphrase, err = readPassphrase(ring.session.PassphraseFile)
+	file, passphrase := ring.env.GivenPassphrase()
+	if ring.passphrase == "" && file != "" {
+		ring.passphrase, err = readPassphrase(file)
 	} else if ring.passphrase == "" {
-		ring.passphrase = ring.session.Env[PassphraseVariable]
+		ring.passphrase = passphrase
 	}
-	return ring.session.PassphraseFile != "" || ring.session.Env[PassphraseVariable] != "", err
+	return file != "" || passphrase != "", err
 }
 
 // readPassphrase returns the first line of a file. Its spaces count.
@@ -86,7 +74,7 @@ func readPassphrase(path string) (string, error) {
 	}
 	defer f.Close()
 
-	text, err := ReadLimited(input.NewReader(f), "it", keyfile.MaxBytes)
+	text, err := input.ReadLimited(input.NewReader(f), "it", keyfile.MaxBytes)
 	line, _, _ := strings.Cut(string(text), "\n")
 	if err == nil && line == "" {
 		err = errors.New("the file's first line is empty")
@@ -112,7 +100,7 @@ func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, er
 		}
 	}
 
-	if ask && errors.Is(err, errNoPassphrase) {
+	if ask && errors.Is(err, ErrNoTerminal) {
 		err = errors.New("the key is sealed already (encrypted): to change its passphrase, give --new-passphrase-file")
 	}
 	if err != nil {
@@ -122,56 +110,16 @@ func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, er
 }
 
 func (ring *Keyring) askTwice() (string, error) {
-	first, err := ring.askSecret("New passphrase")
+	first, err := ring.env.AskSecret("New passphrase")
 	if err != nil {
 		return "", err
 	}
 	if first == "" {
 		return "", errors.New("the passphrase is empty: nothing was done")
 	}
-	second, err := ring.askSecret("The same again")
+	second, err := ring.env.AskSecret("The same again")
 	if err == nil && second != first {
 		err = errors.New("the two passphrases differ: nothing was done")
 	}
 	return first, err
-}
-
-func openTerminal() (*os.File, error) {
-	if runtime.GOOS == "windows" {
-		return os.OpenFile("CONIN$", os.O_RDWR, 0) // turning the echo off needs write access
-	}
-	return os.Open("/dev/tty")
-}
-
-// askSecret reads a line from the terminal without showing it. If standard input is a pipe, a person who sees standard
-// error is asked all the same.
-func (ring *Keyring) askSecret(prompt string) (string, error) {
-	terminal, _ := ring.session.Stdin.(*os.File)
-	if !ring.session.Interactive() {
-		if !isTerminal(ring.session.Stderr) {
-			return "", errNoPassphrase
-		}
-		var err error
-		if terminal, err = openTerminal(); err != nil {
-			return "", errNoPassphrase
-		}
-		defer terminal.Close()
-	}
-
-	fd := int(terminal.Fd())
-	before, err := term.GetState(fd)
-	if err != nil {
-		return "", err
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-
-	fmt.Fprintf(ring.session.Stderr, "%s: ", text.Visible(prompt))
-	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
-	fmt.Fprintln(ring.session.Stderr)
-	if err != nil {
-		_ = term.Restore(fd, before) // an interrupted read has left the echo off
-		return "", errors.New("no passphrase was typed")
-	}
-	return string(typed), nil
 }

@@ -1,0 +1,77 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+	"syscall"
+
+	"golang.org/x/term"
+
+	"github.com/dcann/dcann/internal/keyring"
+	"github.com/dcann/dcann/internal/text"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// PassphraseVariable holds the passphrase of sealed keys. No flag does: other users can see a command line.
+const PassphraseVariable = VariablePrefix + "PASSPHRASE"
+
+// PassphraseUsage is the help of --passphrase-file.
+const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseVariable + ", or prompt)"
+
+var errNoPassphrase = fmt.Errorf("%w: give --passphrase-file, or set %s", keyring.ErrNoTerminal, PassphraseVariable)
+
+// keyringEnv is the keyring.Env of a session.
+type keyringEnv struct{ session *Session }
+
+func (e keyringEnv) WalletDir() wallet.Dir { return e.session.Wallet }
+
+func (e keyringEnv) GivenPassphrase() (file, passphrase string) {
+	e.session.notePassphraseUsed()
+	return e.session.PassphraseFile, e.session.Env[PassphraseVariable]
+}
+
+func (e keyringEnv) Say(format string, args ...any) { e.session.Say(format, args...) }
+
+func openTerminal() (*os.File, error) {
+	if runtime.GOOS == "windows" {
+		return os.OpenFile("CONIN$", os.O_RDWR, 0) // turning the echo off needs write access
+	}
+	return os.Open("/dev/tty")
+}
+
+// AskSecret reads a line from the terminal without showing it. If standard input is a pipe, a person who sees standard
+// error is asked all the same.
+func (e keyringEnv) AskSecret(prompt string) (string, error) {
+	terminal, _ := e.session.Stdin.(*os.File)
+	if !e.session.Interactive() {
+		if !isTerminal(e.session.Stderr) {
+			return "", errNoPassphrase
+		}
+		var err error
+		if terminal, err = openTerminal(); err != nil {
+			return "", errNoPassphrase
+		}
+		defer terminal.Close()
+	}
+
+	fd := int(terminal.Fd())
+	before, err := term.GetState(fd)
+	if err != nil {
+		return "", err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+
+	fmt.Fprintf(e.session.Stderr, "%s: ", text.Visible(prompt))
+	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
+	fmt.Fprintln(e.session.Stderr)
+	if err != nil {
+		_ = term.Restore(fd, before) // an interrupted read has left the echo off
+		return "", errors.New("no passphrase was typed")
+	}
+	return string(typed), nil
+}
