@@ -7,9 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/apps/demo"
+	"github.com/dcann/dcann/apps/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/setting"
@@ -18,7 +19,7 @@ import (
 
 // NewCommand returns dcann demo.
 func NewCommand(s *program.Session, dcann demo.Dcann) *cobra.Command {
-	o := demo.Options{Dcann: dcann}
+	var o demo.Options
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "run a local demo with registries, vaults and a shop",
@@ -68,10 +69,21 @@ No data leaves this machine, and nothing is kept without --data.`,
 			return errtag.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
 		}
 
-		return demo.Run(c.Context(), s, o)
+		return demo.Run(c.Context(), demo.Env{Dcann: dcann, Stdout: s.Stdout, Say: s.Say, Now: s.Now,
+			Variables: serverVariables(s), ReadNode: nodeconfig.ReadConfig, ReadKey: s.Keyring().ReadKey}, o)
 	}
 	c.AddCommand(newLoginCommand(s))
 	return c
+}
+
+// serverVariables returns the environment of the demo's servers. The settings of this process are not meant for them.
+func serverVariables(s *program.Session) (env []string) {
+	for name, value := range s.Env {
+		if !strings.HasPrefix(name, program.VariablePrefix) && name != "NOTIFY_SOCKET" {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
 }
 
 // isLocalApp reports whether app is a plain HTTP address on this machine, without a query or a fragment.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/attestor/attest"
-	"github.com/dcann/dcann/cmd/dcann/internal/apps/demo"
+	"github.com/dcann/dcann/apps/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"

@@ -11,9 +11,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
 )
 
 // envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
@@ -123,7 +123,7 @@ func removeOldSettings(file, head string) error {
 		return os.Remove(file)
 	}
 
-	old, err := program.ReadAtMost(file, maxAnswer)
+	old, err := input.ReadFile(file, maxAnswer)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

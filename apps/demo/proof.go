@@ -20,7 +20,7 @@ func (s *story) companyVerifies(ctx context.Context) error {
 	s.tell("The company need not trust the node that answered. It has the public key of the\nregistry's log, asks for the proofs of the vault and of the passport, and checks them\non its own machine.")
 	var trust bytes.Buffer
 	key := filepath.Join(filepath.Dir(s.fleet.nodes[0].config), node.CheckpointKeyFile)
-	if err := s.fleet.dcann(ctx, &trust, "trust", "--key", key, "--origin", proof.Origin(node.TrialLogHost, s.country, 0)); err != nil {
+	if err := s.fleet.Dcann(ctx, &trust, "trust", "--key", key, "--origin", proof.Origin(node.TrialLogHost, s.country, 0)); err != nil {
 		return err
 	}
 	if err := s.save("trust.txt", trust.Bytes()); err != nil {
@@ -85,7 +85,7 @@ func (s *story) verify(ctx context.Context, names ...string) (string, error) {
 // run runs a command of dcann. It prints and returns what the command says.
 func (s *story) run(ctx context.Context, args ...string) (string, error) {
 	var said strings.Builder
-	err := s.fleet.dcann(ctx, &said, args...)
+	err := s.fleet.Dcann(ctx, &said, args...)
 	if err != nil {
 		fmt.Fprintf(&said, "dcann: %s: %v", registry.KindOf(err), err)
 	}

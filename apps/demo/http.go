@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -53,16 +52,16 @@ type story struct {
 const maxAnswer = 1 << 20
 
 // newStory begins a story in a new directory under data, where earlier stories may have theirs.
-func newStory(session *program.Session, nodes *fleet, data string) (*story, error) {
+func newStory(nodes *fleet, data string) (*story, error) {
 	s := &story{
-		out: session.Stdout, fleet: nodes, country: node.DefaultDevCountry, now: session.Now,
+		out: nodes.Stdout, fleet: nodes, country: node.DefaultDevCountry, now: nodes.Now,
 		keys: map[string]jws.PrivateKey{}, http: http.Client{Timeout: 10 * time.Second},
 	}
-	accreditation, err := session.Keyring().Key(filepath.Join(nodes.dir, node.AccreditationFile))
+	accreditation, err := nodes.ReadKey(filepath.Join(nodes.dir, node.AccreditationFile))
 	if err != nil {
 		return nil, err
 	}
-	s.accreditation = accreditation.PrivateKey
+	s.accreditation = accreditation
 	s.dir, err = newDir(data, "story")
 	return s, err
 }

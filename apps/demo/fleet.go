@@ -17,7 +17,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -34,8 +33,7 @@ const nodeFile = "node.yaml"
 
 // fleet is the servers that a story runs. In the long story, nodes are one cluster.
 type fleet struct {
-	*program.Session
-	dcann Dcann
+	Env
 	dir   string // as dcann cluster init writes it
 	nodes []*process
 
@@ -45,7 +43,7 @@ type fleet struct {
 // openFleet creates the cluster below the demonstration's data, or opens the one that an earlier
 // demonstration left there.
 func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
-	c := &fleet{Session: d.Session, dcann: d.dcann, dir: filepath.Join(d.data, "cluster")}
+	c := &fleet{Env: d.Env, dir: filepath.Join(d.data, "cluster")}
 	if _, err := os.Lstat(c.dir); errors.Is(err, fs.ErrNotExist) {
 		if err := c.init(ctx); err != nil {
 			return nil, err
@@ -61,10 +59,10 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 			c.dir)
 	}
 
-	env := d.childEnv()
 	for i, config := range configs {
 		dir := filepath.Dir(config)
-		n := &process{name: filepath.Base(dir), config: config, ready: filepath.Join(dir, "ready"), log: filepath.Join(dir, "log"), env: env}
+		n := &process{name: filepath.Base(dir), config: config, ready: filepath.Join(dir, "ready"), log: filepath.Join(dir, "log"),
+			env: d.Variables}
 		if _, port, _ := net.SplitHostPort(http); i == 0 && port != "0" {
 			n.http = http
 		}
@@ -84,7 +82,7 @@ func (c *fleet) init(ctx context.Context) error {
 		args = append(args, "--node", fmt.Sprintf("n%d=%s,%s", i+1, free[2*i], free[2*i+1]))
 	}
 
-	if err := c.dcann(ctx, io.Discard, args...); err != nil {
+	if err := c.Dcann(ctx, io.Discard, args...); err != nil {
 		return err
 	}
 	return setOperatorAddresses(c.dir, free[6:])
@@ -95,7 +93,7 @@ func (c *fleet) init(ctx context.Context) error {
 func (c *fleet) ask(ctx context.Context, n *process, limit time.Duration, answer any, args ...string) error {
 	var out bytes.Buffer
 	args = append(args, "--config", n.config, "--timeout", limit.String(), "--output", "json")
-	if err := c.dcann(ctx, &out, args...); out.Len() == 0 {
+	if err := c.Dcann(ctx, &out, args...); out.Len() == 0 {
 		return err
 	}
 	return json.Unmarshal(out.Bytes(), answer)

@@ -12,7 +12,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 )
@@ -22,7 +21,7 @@ const forgedURL = "https://data.thief.example/"
 
 func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	n := s.killed
-	config, err := nodeconfig.ReadConfig(n.config)
+	config, err := s.fleet.ReadNode(n.config)
 	if err != nil {
 		return err
 	}

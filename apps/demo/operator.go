@@ -43,7 +43,7 @@ func setOperatorAddresses(dir string, addresses []string) error {
 func (c *fleet) confirmClock(ctx context.Context, n *process) {
 	for timeutil.Sleep(ctx, time.Second) {
 		if n.suspectsClock(ctx) {
-			_ = c.dcann(ctx, io.Discard, "cluster", "confirm-clock", "--config", n.config) // the next round tries again
+			_ = c.Dcann(ctx, io.Discard, "cluster", "confirm-clock", "--config", n.config) // the next round tries again
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (s *story) inNetwork(name string) string {
 // quietly runs commands without printing them, and stops at the first error.
 func (s *story) quietly(ctx context.Context, commands ...[]string) error {
 	for _, args := range commands {
-		if err := s.fleet.dcann(ctx, io.Discard, args...); err != nil {
+		if err := s.fleet.Dcann(ctx, io.Discard, args...); err != nil {
 			return fmt.Errorf("dcann %s: %w", strings.Join(args, " "), err)
 		}
 	}
@@ -110,7 +110,7 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 		var entry bytes.Buffer
 		args := append([]string{"zone", "entry", "--operator", "Registry " + code, "--contact", "ops@example.org",
 			"--cluster"}, cluster...)
-		if err := s.fleet.dcann(ctx, &entry, args...); err != nil {
+		if err := s.fleet.Dcann(ctx, &entry, args...); err != nil {
 			return err
 		}
 		if err := s.save(code+".json", entry.Bytes()); err != nil {

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
@@ -120,6 +119,12 @@ func (n *process) wait(ctx context.Context) error {
 	}
 }
 
+// Two of the exit codes that the manual gives.
+const (
+	exitUsage       = 2
+	exitUnavailable = 3
+)
+
 // why returns the last line that an ended process logged, as an error whose kind fits the exit code.
 func (n *process) why() error {
 	text, err := os.ReadFile(n.log)
@@ -133,9 +138,9 @@ func (n *process) why() error {
 	}
 
 	switch n.cmd.ProcessState.ExitCode() {
-	case program.ExitUsage:
+	case exitUsage:
 		return errtag.Usage(err)
-	case program.ExitUnavailable:
+	case exitUnavailable:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}
 	return err

@@ -82,7 +82,7 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	}
 
 	zone := filepath.Join(dir, "zone")
-	sh := &shell{out: d.Stdout, dcann: d.dcann, vars: map[string]string{
+	sh := &shell{out: d.Stdout, dcann: d.Dcann, vars: map[string]string{
 		"dir": dir, "app": d.app, "zone": zone, "root": filepath.Join(zone, "1.root.json"),
 		"operator": filepath.Join(dir, home, node.AccreditationFile),
 	}}
@@ -90,7 +90,7 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	if err != nil {
 		return nil, err
 	}
-	servers := &servers{sh: sh, browser: browser, fleet: &fleet{Session: d.Session, dcann: d.dcann}, env: d.childEnv()}
+	servers := &servers{sh: sh, browser: browser, fleet: &fleet{Env: d.Env}, env: d.Variables}
 	orders := &orders{sh: sh}
 
 	return &grantStory{

@@ -16,29 +16,41 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
+	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // Dcann runs another dcann command in this process, as if it were typed, and writes its result to stdout.
 // The root command implements it. So the demonstration runs the same commands that an operator types.
 type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 
-// Options are the flags of dcann demo, and what the demonstration needs of the commands.
-type Options struct {
-	Dcann Dcann
+// Env is what the demonstration needs of the command that runs it.
+type Env struct {
+	Dcann  Dcann
+	Stdout io.Writer // gets the story
+	Say    func(format string, args ...any)
+	Now    func() time.Time
 
+	// Variables are the environment of the servers, in the form of os.Environ.
+	Variables []string
+
+	ReadNode func(path string) (node.Config, error) // reads a node's settings
+	ReadKey  func(path string) (jws.PrivateKey, error)
+}
+
+// Options are the flags of dcann demo.
+type Options struct {
 	Data, HTTP, App     string
 	Once, Full, NoStory bool
 }
 
 // Run starts the servers, tells a story, and serves until ctx ends.
-func Run(ctx context.Context, s *program.Session, o Options) (err error) {
+func Run(ctx context.Context, env Env, o Options) (err error) {
 	data := o.Data
 	temporary := data == ""
 	if temporary {
@@ -55,15 +67,14 @@ func Run(ctx context.Context, s *program.Session, o Options) (err error) {
 	// pipe has ended, such as head.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
-	d := demo{Session: s, dcann: o.Dcann, data: data, app: o.App,
+	d := demo{Env: env, data: data, app: o.App,
 		once: o.Once, full: o.Full, noStory: o.NoStory, temporary: temporary}
 	return d.run(ctx, o.HTTP)
 }
 
 // demo is one demonstration.
 type demo struct {
-	*program.Session
-	dcann     Dcann
+	Env
 	data      string // directory of the nodes and the story
 	app       string // URL of the reader's application
 	once      bool   // end after the story
@@ -93,16 +104,6 @@ func (d *demo) run(ctx context.Context, http string) error {
 	return nil // interrupted: the reader has seen enough
 }
 
-// childEnv returns the environment of the servers. The settings of this process are not meant for them.
-func (d *demo) childEnv() (env []string) {
-	for name, value := range d.Env {
-		if !strings.HasPrefix(name, program.VariablePrefix) && name != "NOTIFY_SOCKET" {
-			env = append(env, name+"="+value)
-		}
-	}
-	return env
-}
-
 // newDir makes the directory data/NAME-N, with the first number that is free.
 func newDir(data, name string) (string, error) {
 	for n := 1; ; n++ {
@@ -129,7 +130,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 		return err
 	}
 
-	s, err := newStory(d.Session, nodes, d.data)
+	s, err := newStory(nodes, d.data)
 	if err != nil {
 		return err
 	}
