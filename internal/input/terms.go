@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/shape"
 )
@@ -106,4 +107,24 @@ func (v Vocabulary) Search(words ...string) []dpv.Term {
 		}
 	}
 	return append(named, narrower...)
+}
+
+// FormatUse returns a use as --use takes it.
+func FormatUse(u registry.Purpose) string {
+	text := strings.ReplaceAll(strings.Join(u.Purpose, "+"), dpv.PurposePrefix, "") + ":" +
+		strings.ReplaceAll(strings.Join(u.Class, "+"), dpv.PersonalDataPrefix, "")
+	if u.Max == nil {
+		return text
+	}
+
+	if u.Max.Life != 0 {
+		text += ",life=" + u.Max.Life.String()
+	}
+	if !u.Max.Frequency.IsZero() {
+		text += ",frequency=" + u.Max.Frequency.String()
+	}
+	if u.Max.Retention != 0 {
+		text += ",retention=" + u.Max.Retention.String()
+	}
+	return text
 }

@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -120,4 +121,12 @@ func describe(r rune) string {
 		name = "the typographic dash " + string(r)
 	}
 	return fmt.Sprintf("%s (%U)", name, r)
+}
+
+// ExpectKind returns a usage error if the record that a person has named is of another kind.
+func ExpectKind(history *registry.Replay, kind registry.RecordKind) error {
+	if l := history.Lineage(); l.Kind != kind {
+		return errtag.Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
+	}
+	return nil
 }

@@ -147,11 +147,3 @@ func ParseSigned(file string, text []byte) (*registry.Operation, error) {
 	}
 	return op, nil
 }
-
-// ExpectKind returns a usage error if the record is of another kind.
-func ExpectKind(history *registry.Replay, kind registry.RecordKind) error {
-	if l := history.Lineage(); l.Kind != kind {
-		return errtag.Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
-	}
-	return nil
-}

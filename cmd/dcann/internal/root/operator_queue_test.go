@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/node/accreditation"
 )
 
 // org queue lists what waits for accreditation: new companies, changed names and new uses, each with its warnings.

@@ -20,7 +20,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/apps/connector"
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -29,6 +28,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/names"

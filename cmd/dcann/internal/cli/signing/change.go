@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -54,7 +55,7 @@ func (c *Change) Apply(ctx context.Context, next Next) error {
 func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
-		if err := program.ExpectKind(history, kind); err != nil {
+		if err := input.ExpectKind(history, kind); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)

@@ -1,14 +1,15 @@
 package orgcmd
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
@@ -16,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyring"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -35,11 +37,16 @@ func (x *examiner) add(f *pflag.FlagSet) {
 }
 
 // open makes the client, which the caller closes.
-func (x *examiner) open(s *program.Session) (err error) {
-	x.session = s
-	if x.domains, err = accreditation.NewDomains(s, x.private); err == nil {
-		x.client, err = s.Network().ClientThatReads(wire.Linearizable)
+func (x *examiner) open(s *program.Session) error {
+	own, err := s.Network().TLS()
+	if err != nil {
+		return err
 	}
+
+	x.session = s
+	x.domains = accreditation.NewDomains(accreditation.Env{Guarded: s.Network().GuardedWith, AllowPrivate: x.private,
+		Roots: own.RootCAs, Timeout: s.Timeout, Version: s.Version})
+	x.client, err = s.Network().ClientThatReads(wire.Linearizable)
 	return err
 }
 
@@ -154,12 +161,38 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 // readUpdate reads the handed-in update that the arguments name, if they do.
 func readUpdate(args []string) (update *registry.Operation, found bool, err error) {
 	for _, arg := range args {
-		update, found, err = accreditation.ReadUpdate(arg)
+		update, found, err = readUpdateFile(arg)
 		if found && len(args) > 1 {
 			return nil, true, errtag.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
 		}
 	}
 	return update, found, err
+}
+
+// maxUpdateFile is far more bytes than the file of one signed update has, in any encoding and layout.
+const maxUpdateFile = 1 << 20
+
+// readUpdateFile reads the file of a handed-in update. found is false if path names no such file, but perhaps a list.
+func readUpdateFile(path string) (update *registry.Operation, found bool, _ error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
+		return nil, false, nil
+	}
+	text, err := program.ReadText(path, maxUpdateFile)
+	text = bytes.TrimSpace(text)
+	isJWS := bytes.HasPrefix(text, []byte("eyJ")) // the base64url of {"
+	isJSON := bytes.HasPrefix(text, []byte("{")) && !accreditation.IsFile(text)
+	if err != nil || !isJWS && !isJSON {
+		return nil, false, nil
+	}
+
+	update, err = program.ParseSigned(path, text)
+	if err != nil {
+		return nil, true, err
+	}
+	if update.Act != registry.Update || update.Record.Kind != registry.Organisation {
+		return nil, true, errtag.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
+	}
+	return update, true, nil
 }
 
 // fetchOne reads the application of a handed-in update or, if that is nil, of the identifier arg.
@@ -197,7 +230,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 		if err != nil {
 			return err
 		}
-		return accreditation.ShowOutcomes(o.session, outcomes)
+		return signing.ShowOutcomes(o.session, outcomes)
 	}
 
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {

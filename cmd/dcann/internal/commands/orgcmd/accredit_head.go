@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/node/accreditation"
 )
 
 // opIDPattern matches the ID of an operation, also a truncated one, in lower-case text. A DID ends with the ID of its first

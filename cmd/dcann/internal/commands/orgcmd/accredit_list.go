@@ -9,13 +9,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/text"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -141,7 +142,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, a
 			sent = sent[1:]
 		}
 	}
-	return accreditation.ShowOutcomes(o.session, outcomes)
+	return signing.ShowOutcomes(o.session, outcomes)
 }
 
 // finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
@@ -180,5 +181,5 @@ func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 	if err := proving.CheckRegistry(ctx, s, c); err != nil {
 		return nil, err
 	}
-	return f.Send(ctx, s, c, func(_ int64, refusal error) error { return refusal })
+	return f.Send(ctx, c, s.Say, func(_ int64, refusal error) error { return refusal })
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/text"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
@@ -157,7 +157,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err != nil {
 		return wallet.Letter{}, err
 	}
-	if err := program.ExpectKind(history, registry.Organisation); err != nil {
+	if err := input.ExpectKind(history, registry.Organisation); err != nil {
 		return wallet.Letter{}, err
 	}
 
@@ -192,7 +192,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	s.Say("signing the status %q for the organisation %q, jurisdiction %s, roles %v, domain %s, LEI %s",
 		o.status, r.Name, r.Jurisdiction, r.Roles, cmp.Or(r.Domain, "none"), cmp.Or(r.LEI, "none"))
 	for _, u := range r.Uses {
-		s.Say("the organisation declares this use of data: %s", render.FormatUse(u))
+		s.Say("the organisation declares this use of data: %s", input.FormatUse(u))
 	}
 
 	if !declines && o.warnOfLoss(epoch) { // an applicant has nothing to lose

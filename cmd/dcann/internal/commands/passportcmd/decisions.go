@@ -6,10 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -89,12 +90,12 @@ func submitDecisions(ctx context.Context, s *program.Session, file string, text 
 		return err
 	}
 
-	outcomes, err := f.Send(ctx, s, c, func(iat int64, refusal error) error {
+	outcomes, err := f.Send(ctx, c, s.Say, func(iat int64, refusal error) error {
 		from, until := sendingTime(iat, f.Policy)
 		return explainTime(s, c, from, until, refusal)
 	})
 	if err != nil {
 		return err
 	}
-	return accreditation.ShowOutcomes(s, outcomes)
+	return signing.ShowOutcomes(s, outcomes)
 }

@@ -8,34 +8,14 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/decline"
-	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// FormatUse returns a use as --use takes it.
-func FormatUse(u registry.Purpose) string {
-	text := strings.ReplaceAll(strings.Join(u.Purpose, "+"), dpv.PurposePrefix, "") + ":" +
-		strings.ReplaceAll(strings.Join(u.Class, "+"), dpv.PersonalDataPrefix, "")
-	if u.Max == nil {
-		return text
-	}
-
-	if u.Max.Life != 0 {
-		text += ",life=" + u.Max.Life.String()
-	}
-	if !u.Max.Frequency.IsZero() {
-		text += ",frequency=" + u.Max.Frequency.String()
-	}
-	if u.Max.Retention != 0 {
-		text += ",retention=" + u.Max.Retention.String()
-	}
-	return text
-}
 
 // shownRecord is the part of a signed record that is shown to people. It is not verified. A wallet builds on
 // the verified history instead (client.Replay).
@@ -157,7 +137,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
 			status = "accredited"
 		}
-		line(program.First(i, "uses"), "%s (%s)", FormatUse(u), status)
+		line(program.First(i, "uses"), "%s (%s)", input.FormatUse(u), status)
 	}
 
 	for i, k := range s.Rotation {

@@ -9,8 +9,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -38,7 +36,7 @@ type Outcome struct {
 func (o *Outcome) Fail(err error) {
 	o.Result = Refused
 	o.Detail = err.Error()
-	if program.ExitCode(err) == program.ExitUnavailable || errors.Is(err, context.Canceled) {
+	if errors.Is(err, registry.Unavailable) || errors.Is(err, registry.Stale) || errors.Is(err, context.Canceled) {
 		o.Result = Unanswered
 	}
 }
@@ -47,8 +45,8 @@ func (o *Outcome) Fail(err error) {
 const sentAtOnce = 8
 
 // Send sends the statuses of a signed file. For a handed-in update it first waits until the agreed time. It is safe to repeat.
-// explain can add advice to the refusal of a status that carries the time iat. c must read linearizably.
-func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
+// say reports that wait. explain can add advice to the refusal of a status that carries the time iat. c must read linearizably.
+func (f *File) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
 	for i, d := range f.Decisions {
@@ -64,7 +62,7 @@ func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
 	}
 
 	if f.handedIn() != nil {
-		if err := f.awaitAgreedTime(ctx, s, c, statuses[0]); err != nil {
+		if err := f.awaitAgreedTime(ctx, c, statuses[0], say); err != nil {
 			return nil, err
 		}
 	}
@@ -141,7 +139,7 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 	}
 
 	sameStatus := orgStatus.Status == status.Status && orgStatus.Epoch == status.Epoch && orgStatus.Reason == status.Reason
-	usesSettled := d.Verdict == Declined || len(now.AccreditedUses) == len(render.Shown(now).Uses)
+	usesSettled := d.Verdict == Declined || len(now.AccreditedUses) == countUses(now)
 	if isHead && sameStatus && usesSettled {
 		return true, nil
 	}
@@ -155,26 +153,11 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 	return false, nil
 }
 
-// ShowOutcomes prints outcomes. It returns an error if one is refused or unanswered.
-func ShowOutcomes(s *program.Session, outcomes []Outcome) error {
-	counts := map[string]int{}
-	for _, o := range outcomes {
-		counts[o.Result]++
+// countUses returns the number of uses in a record, accredited or not.
+func countUses(shown wire.Record) int {
+	var r struct {
+		Uses []registry.Purpose `json:"uses"`
 	}
-
-	err := render.ShowTable(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o Outcome) []string {
-		return []string{o.Result, o.Name, string(o.ID), o.Detail}
-	})
-	switch {
-	case err != nil:
-		return err
-	case counts[Unanswered] > 0:
-		return registry.Errorf(registry.Unavailable, "%d of %d decisions got no answer: "+
-			"type the same command again (repeating it is safe)",
-			counts[Unanswered], len(outcomes))
-	case counts[Refused] > 0:
-		return fmt.Errorf("%d of %d decisions were refused: the printed list gives the reason for each",
-			counts[Refused], len(outcomes))
-	}
-	return nil
+	_ = wire.Decode(shown.Record, &r) // a closed organisation has no record, and so no uses
+	return len(r.Uses)
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -53,13 +53,13 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))
 	defer site.Close()
 	config := site.Client().Transport.(*http.Transport).TLSClientConfig
-	opts := &Domains{session: new(program.Session)}
+	env := Env{Guarded: fetch.NewTransport}
 
-	if _, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); !strings.Contains(fmt.Sprint(err), "add --allow-private") {
+	if _, err := fetchDomainFile(t.Context(), env, id, site.URL, config); !strings.Contains(fmt.Sprint(err), "add --allow-private") {
 		t.Errorf("without the flag: %v: expected advice to add --allow-private", err)
 	}
-	opts.private = true
-	if saved, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); err != nil || string(saved) != string(id) {
+	env.AllowPrivate = true
+	if saved, err := fetchDomainFile(t.Context(), env, id, site.URL, config); err != nil || string(saved) != string(id) {
 		t.Errorf("with the flag: %q, %v: expected %s", saved, err, id)
 	}
 }

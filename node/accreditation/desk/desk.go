@@ -26,9 +26,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/registry/client"
 )

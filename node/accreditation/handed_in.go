@@ -1,16 +1,12 @@
 package accreditation
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -20,36 +16,8 @@ import (
 // This file handles an update that an organisation has signed and handed in, in place of sending it. The operator approves it
 // before the registry has it, and sends both together. Both are signed for one agreed time: the update's iat.
 
-const (
-	// maxUpdateFile is far more bytes than the file of one signed update has, in any encoding and layout.
-	maxUpdateFile = 1 << 20
-
-	// maxNotice is how far ahead the agreed time may be. A signed approval cannot be withdrawn, so it must not lie around for long.
-	maxNotice = 30 * 24 * time.Hour
-)
-
-// ReadUpdate reads the file of a handed-in update. found is false if path names no such file, but perhaps a list.
-func ReadUpdate(path string) (update *registry.Operation, found bool, _ error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
-		return nil, false, nil
-	}
-	text, err := program.ReadText(path, maxUpdateFile)
-	text = bytes.TrimSpace(text)
-	isJWS := bytes.HasPrefix(text, []byte("eyJ")) // the base64url of {"
-	isJSON := bytes.HasPrefix(text, []byte("{")) && !IsFile(text)
-	if err != nil || !isJWS && !isJSON {
-		return nil, false, nil
-	}
-
-	update, err = program.ParseSigned(path, text)
-	if err != nil {
-		return nil, true, err
-	}
-	if update.Act != registry.Update || update.Record.Kind != registry.Organisation {
-		return nil, true, errtag.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
-	}
-	return update, true, nil
-}
+// maxNotice is how far ahead the agreed time may be. A signed approval cannot be withdrawn, so it must not lie around for long.
+const maxNotice = 30 * 24 * time.Hour
 
 // FetchHandedIn is FetchApplication for the record as a handed-in update would leave it. It verifies the update's signature, and
 // refuses an update that the registry would not take at the agreed time.
@@ -135,7 +103,8 @@ func (f *File) AgreedTime() (at, until time.Time, ok bool) {
 // awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
 // The registry would take the approval some minutes earlier. But a status that is dated ahead blocks a suspension until then.
-func (f *File) awaitAgreedTime(ctx context.Context, s *program.Session, c *client.Client, status *registry.StatusStatement) error {
+func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
+	say func(format string, args ...any)) error {
 	update := f.handedIn()
 	if done, err := f.Decisions[0].check(ctx, c, update, status); done || err != nil {
 		return err
@@ -152,7 +121,7 @@ func (f *File) awaitAgreedTime(ctx context.Context, s *program.Session, c *clien
 	if err := checkRegistryTakes(ctx, c, status); err != nil {
 		return err
 	}
-	s.Say("waiting until %s, the time for which the update is signed. Ctrl-C stops this", agreedTime(update).Format(time.RFC3339))
+	say("waiting until %s, the time for which the update is signed. Ctrl-C stops this", agreedTime(update).Format(time.RFC3339))
 
 	for registryTime(c).Before(at) {
 		if err := sleepUntil(ctx, c, at); err != nil {

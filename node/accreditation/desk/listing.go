@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -8,8 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
@@ -43,7 +42,7 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := program.ExpectKind(history, registry.Organisation); err != nil {
+	if err := input.ExpectKind(history, registry.Organisation); err != nil {
 		return nil, nil, err
 	}
 
@@ -140,7 +139,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 	}
 
 	for _, use := range record.Uses {
-		d := Detail{Name: "use", Value: render.FormatUse(use), Use: &use}
+		d := Detail{Name: "use", Value: input.FormatUse(use), Use: &use}
 		if !slices.ContainsFunc(was.Uses, use.Equal) {
 			d.Change = "NEW"
 		}
@@ -149,7 +148,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 
 	for _, use := range was.Uses {
 		if !slices.ContainsFunc(record.Uses, use.Equal) {
-			all = append(all, Detail{"no longer", render.FormatUse(use), &use, "DROPPED"})
+			all = append(all, Detail{"no longer", input.FormatUse(use), &use, "DROPPED"})
 		}
 	}
 
@@ -167,10 +166,10 @@ func (p *Application) lines() (lines []string) {
 	return lines
 }
 
-// line returns a row for Session.Say.
+// line returns a row of a description.
 func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
 
-// unredacted keeps Session.Say from hiding what looks like a password in a URL: all that is signed must be seen.
+// unredacted keeps outbound.Redact from hiding what looks like a password in a URL: all that is signed must be seen.
 func unredacted(value string) string {
 	if outbound.Redact(value) == value {
 		return value

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/decline"
 )

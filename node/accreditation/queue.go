@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/table"
 	"github.com/dcann/dcann/internal/text"
@@ -57,10 +56,10 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 
 	for _, use := range r.Uses {
 		if slices.ContainsFunc(shown.AccreditedUses, use.Equal) {
-			e.Accredited = append(e.Accredited, render.FormatUse(use))
+			e.Accredited = append(e.Accredited, input.FormatUse(use))
 			continue
 		}
-		e.Uses = append(e.Uses, render.FormatUse(use))
+		e.Uses = append(e.Uses, input.FormatUse(use))
 		for _, class := range use.Class {
 			if term, _ := dpv.PersonalData(class); term.Special && !slices.Contains(e.Special, input.Name(class)) {
 				e.Special = append(e.Special, input.Name(class))

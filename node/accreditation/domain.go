@@ -16,7 +16,6 @@ import (
 	"code.dny.dev/ssrf"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
@@ -66,21 +65,21 @@ func (c DomainCheck) Err() error {
 	return registry.Errorf(registry.Unavailable, "%s", cmp.Or(c.Detail, "the domain is not checked yet"))
 }
 
-// Domains checks domains. It is safe for concurrent use.
-type Domains struct {
-	session *program.Session
-	private bool           // a domain may have a private address
-	roots   *x509.CertPool // of --ca
+// Env says how to reach the applicants' domains.
+type Env struct {
+	// Guarded returns a new transport that reaches only public addresses, such as fetch.NewTransport. config can be nil.
+	Guarded      func(config *tls.Config) http.RoundTripper
+	AllowPrivate bool           // a domain may have a private address, so Guarded is not used
+	Roots        *x509.CertPool // CAs that count beside those of the system; it can be nil
+	Timeout      time.Duration  // of one request; 0 means a minute
+	Version      string         // of the program, for the header User-Agent
 }
 
-// NewDomains returns a Domains that reaches only public addresses, unless private is set.
-func NewDomains(s *program.Session, private bool) (*Domains, error) {
-	own, err := s.Network().TLS()
-	if err != nil {
-		return nil, err
-	}
-	return &Domains{session: s, private: private, roots: own.RootCAs}, nil
-}
+// Domains checks domains. It is safe for concurrent use.
+type Domains struct{ env Env }
+
+// NewDomains returns a Domains that makes its requests as env says.
+func NewDomains(env Env) *Domains { return &Domains{env: env} }
 
 // domainsAtOnce is how many domains Check asks at a time.
 const domainsAtOnce = 32
@@ -125,9 +124,9 @@ func (d *Domains) Fill(ctx context.Context, entries ...*Entry) {
 
 func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainFile, error) {
 	// --ca replaces the system's authorities for the registry. A domain may use either. --insecure does not apply.
-	saved, err := fetchDomainFile(ctx, d, id, url, nil)
-	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && d.roots != nil {
-		saved, err = fetchDomainFile(ctx, d, id, url, &tls.Config{RootCAs: d.roots})
+	saved, err := fetchDomainFile(ctx, d.env, id, url, nil)
+	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && d.env.Roots != nil {
+		saved, err = fetchDomainFile(ctx, d.env, id, url, &tls.Config{RootCAs: d.env.Roots})
 	}
 	if err != nil {
 		return domainFile{}, err
@@ -136,10 +135,9 @@ func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainF
 }
 
 // fetchDomainFile returns the body of a 200 answer. The error's kind is Unavailable if asking again may help.
-func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url string, config *tls.Config) ([]byte, error) {
-	s := opts.session
-	transport := s.Network().GuardedWith(config)
-	if opts.private {
+func fetchDomainFile(ctx context.Context, env Env, id registry.ID, url string, config *tls.Config) ([]byte, error) {
+	transport := env.Guarded(config)
+	if env.AllowPrivate {
 		transport = outbound.New(config)
 	}
 	if id.Country().UserAssigned() {
@@ -147,13 +145,13 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 	}
 	defer (&http.Client{Transport: transport}).CloseIdleConnections()
 
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(env.Timeout, time.Minute))
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
-	req.Header = http.Header{"User-Agent": {"dcann/" + s.Version}, "Cache-Control": {"no-cache"}}
+	req.Header = http.Header{"User-Agent": {"dcann/" + env.Version}, "Cache-Control": {"no-cache"}}
 
 	res, err := transport.RoundTrip(req)
 	if _, wrong := errors.AsType[*tls.CertificateVerificationError](err); wrong {

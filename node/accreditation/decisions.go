@@ -2,6 +2,8 @@ package accreditation
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,7 +12,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/text"
@@ -191,9 +192,9 @@ func ParseFile(name string, text []byte) (*File, error) {
 
 // Bytes returns the file as JSON.
 func (f *File) Bytes() []byte {
-	var b bytes.Buffer
-	_ = program.WriteJSON(&b, f) // a File always has a JSON form
-	return b.Bytes()
+	// A File always has a JSON form.
+	b, _ := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
+	return append(b, '\n')
 }
 
 // Count returns the number of decisions with this verdict.

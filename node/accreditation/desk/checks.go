@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 )
 

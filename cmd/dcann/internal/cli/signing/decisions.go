@@ -1,0 +1,34 @@
+package signing
+
+import (
+	"fmt"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
+	"github.com/dcann/dcann/node/accreditation"
+	"github.com/dcann/dcann/registry"
+)
+
+// ShowOutcomes prints what has become of an operator's decisions. It returns an error if one is refused or unanswered.
+func ShowOutcomes(s *program.Session, outcomes []accreditation.Outcome) error {
+	counts := map[string]int{}
+	for _, o := range outcomes {
+		counts[o.Result]++
+	}
+
+	err := render.ShowTable(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o accreditation.Outcome) []string {
+		return []string{o.Result, o.Name, string(o.ID), o.Detail}
+	})
+	switch {
+	case err != nil:
+		return err
+	case counts[accreditation.Unanswered] > 0:
+		return registry.Errorf(registry.Unavailable, "%d of %d decisions got no answer: "+
+			"type the same command again (repeating it is safe)",
+			counts[accreditation.Unanswered], len(outcomes))
+	case counts[accreditation.Refused] > 0:
+		return fmt.Errorf("%d of %d decisions were refused: the printed list gives the reason for each",
+			counts[accreditation.Refused], len(outcomes))
+	}
+	return nil
+}
