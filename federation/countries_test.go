@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
@@ -49,7 +48,7 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 			de.Cosigner = newCosigner("b", shared)
 		},
 		"the log of country de already": func(_ proposal, de, fr country) {
-			de.Logs[0].Key = rogue.Must(logsigner.VerifierKey("a/de", shared.Public()))
+			de.Logs[0].Key = rogue.Must(proof.VerifierKey("a/de", shared.Public()))
 			fr.Accreditation[0] = shared.Public().Multikey()
 		},
 		"host de.example belongs to":       func(_ proposal, _, fr country) { fr.Cosigner = newCosigner("de.example/other", shared) },

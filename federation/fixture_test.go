@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/federation/witness"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -90,7 +89,7 @@ func newCountry(code registry.Country) federation.Country {
 	host := string(code) + ".example"
 	return federation.Country{
 		Code: code, Operator: "Registry", Contact: "ops@" + host, Endpoints: []string{"https://" + host},
-		Logs:          []federation.Log{{Key: rogue.Must(logsigner.VerifierKey(proof.Origin(host, code, 0), testkit.Key().Public()))}},
+		Logs:          []federation.Log{{Key: rogue.Must(proof.VerifierKey(proof.Origin(host, code, 0), testkit.Key().Public()))}},
 		Accreditation: []jws.Multikey{testkit.Key().Public().Multikey()}, Cosigner: newCosigner(host+"/witness", testkit.Key()),
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // The base zone has three countries and needs two witnesses and one auditor, so it has none to spare.
@@ -35,7 +35,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	restored := func(successor jws.Multikey, keys ...jws.Multikey) func(proposal) {
 		return func(p proposal) {
 			fr := *p.Countries.Find("fr")
-			fr.Logs = []federation.Log{{Key: rogue.Must(logsigner.VerifierKey("fr.example/fr/7", testkit.Key().Public())), Successor: successor}}
+			fr.Logs = []federation.Log{{Key: rogue.Must(proof.VerifierKey("fr.example/fr/7", testkit.Key().Public())), Successor: successor}}
 			fr.Accreditation = keys
 			p.SetCountry(fr, fx.period(""))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -73,7 +74,7 @@ func openLogSigner(c Config) (*logsigner.Signer, error) {
 	}
 
 	if err == nil {
-		_, err = logsigner.VerifierKey(n.Host, n.Key.Public()) // only checks that host and key are usable
+		_, err = proof.VerifierKey(n.Host, n.Key.Public()) // only checks that host and key are usable
 	}
 	if err != nil {
 		return nil, invalid("checkpoint-key: %v", err)
@@ -105,6 +106,6 @@ func (n *Node) nextCheckpointKey(log state.Log) string {
 	if !due {
 		return ""
 	}
-	key, _ := logsigner.VerifierKey(first.Origin, n.logSigner.Key.Public()) // the publisher reports an invalid origin
+	key, _ := proof.VerifierKey(first.Origin, n.logSigner.Key.Public()) // the publisher reports an invalid origin
 	return key
 }

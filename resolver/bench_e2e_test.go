@@ -19,7 +19,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -34,7 +33,7 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 	key := testkit.Key()
 	quiet := slog.New(slog.DiscardHandler)
 	data := b.TempDir()
-	trustFile = fmt.Appendf(nil, "log %s\n", rogue.Must(logsigner.VerifierKey("localhost/xz", key.Public())))
+	trustFile = fmt.Appendf(nil, "log %s\n", rogue.Must(proof.VerifierKey("localhost/xz", key.Public())))
 
 	for _, name := range []string{"one", "two"} {
 		cosigner := rogue.Must(witness.NewCosigner(name+".example", testkit.Key()))

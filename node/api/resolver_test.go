@@ -17,7 +17,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -85,7 +84,7 @@ func startTwoCountries(t *testing.T, misses int, backoff bool, follow ...registr
 	b, lines := new(twoCountries), "quorum none\n"
 	for code, slot := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
 		key := testkit.Key()
-		lines += "log " + rogue.Must(logsigner.VerifierKey("registry.example/"+string(code), key.Public())) + "\n"
+		lines += "log " + rogue.Must(proof.VerifierKey("registry.example/"+string(code), key.Public())) + "\n"
 		*slot = newFixture(t, fixtureOptions{signer: pausableSigner{key, &b.paused},
 			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
 			zone:   func(registry.Country) (*proof.Trust, error) { return b.trust.Load(), nil },

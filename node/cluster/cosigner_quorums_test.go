@@ -21,7 +21,7 @@ const ownWitness, zoneAuditor = 0, 1
 // newTwoQuorums returns a registry's own witness and a root zone's auditor, each of which is a quorum for its clients.
 func newTwoQuorums(t *testing.T) *witnessGroup {
 	ws := newWitnessGroup(t, 2, 2)
-	key := rogue.Must(logsigner.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))
+	key := rogue.Must(proof.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))
 	only := func(i int) *proof.Trust {
 		w := ws.trust.Witnesses("")[i]
 		return rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness %s %s %s\nquorum %[2]s\n", key, w.Name, w.Key, w.URL)))

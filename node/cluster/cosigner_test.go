@@ -33,7 +33,7 @@ type witnessGroup struct {
 // newWitnessGroup starts n witnesses, named w0, w1 and so on, and a trust policy that requires quorum of them.
 func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
 	ws := &witnessGroup{keyModule: keyModule{Signer: testkit.Key()}}
-	text := "log " + rogue.Must(logsigner.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public())) + "\n"
+	text := "log " + rogue.Must(proof.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public())) + "\n"
 	names := ""
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {

@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/cluster/internal/health"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -35,7 +34,7 @@ func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, cha
 		witnesses = newWitnessGroup(t, 1, 1)
 		key, f.trust = witnesses.Signer, witnesses.trust
 	} else {
-		line := rogue.Must(logsigner.VerifierKey(proof.Origin("registry.example", "zz", 0), key.Public()))
+		line := rogue.Must(proof.VerifierKey(proof.Origin("registry.example", "zz", 0), key.Public()))
 		f.trust = rogue.Must(proof.ParseTrust([]byte("log " + line + "\nquorum none\n")))
 	}
 

@@ -57,16 +57,6 @@ func CheckHost(host string) error {
 	return nil
 }
 
-// VerifierKey returns key as a note verifier key for the log with this origin, the form used in trust files and policies.
-// The error's kind is Invalid.
-func VerifierKey(origin string, key jws.PublicKey) (string, error) {
-	public := key.Ed25519()
-	if public == nil {
-		return "", registry.Errorf(registry.Invalid, "the checkpoint key is for %s: expected Ed25519 (dcann key new)", key.Algorithm())
-	}
-	return note.NewEd25519VerifierKey(origin, public)
-}
-
 // Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a
 // higher epoch. Sign refuses c if
 //
@@ -154,7 +144,7 @@ func (s *Signer) Last() *Last {
 }
 
 func (s *Signer) signer(origin string) (note.Signer, error) {
-	key, err := VerifierKey(origin, s.Key.Public())
+	key, err := proof.VerifierKey(origin, s.Key.Public())
 	if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 			}
 
 			// The signed checkpoint must verify with an independent parser.
-			text, _ := VerifierKey(origin, key.Public())
+			text, _ := proof.VerifierKey(origin, key.Public())
 			verifier, _ := note.NewVerifier(text)
 			c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier)
 			if parseErr != nil || int64(c.Size) != tc.size {

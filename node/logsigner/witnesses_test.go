@@ -158,7 +158,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 		const origin = "registry.example/xa"
 		trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil,
 			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",
-			rogue.Must(VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
+			rogue.Must(proof.VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
 
 		signed := rogue.Must((&Signer{Key: logKey}).SignEmpty(origin))
 		ws := NewWitnesses(trust, roundTripper(func(r *http.Request) *http.Response {

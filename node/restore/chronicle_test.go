@@ -13,7 +13,6 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -133,7 +132,7 @@ func seal() state.Command { return state.SealProposal().Command() }
 func verifierOf(t *testing.T, key jws.PrivateKey) string { return verifierIn(t, "xz", key) }
 
 func verifierIn(t *testing.T, country registry.Country, key jws.PrivateKey) string {
-	verifier, err := logsigner.VerifierKey(proof.Origin("registry.example", country, 0), key.Public())
+	verifier, err := proof.VerifierKey(proof.Origin("registry.example", country, 0), key.Public())
 	check(t, err)
 	return verifier
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // MaxTrust is the maximum size of a trust file, in bytes.
@@ -113,6 +114,16 @@ func TrustOnly(key string) ([]byte, error) {
 	}
 	_, err := ParseTrust(text)
 	return text, err
+}
+
+// VerifierKey returns key as a note verifier key for the log with this origin, the form used in trust files and policies.
+// The error's kind is Invalid.
+func VerifierKey(origin string, key jws.PublicKey) (string, error) {
+	public := key.Ed25519()
+	if public == nil {
+		return "", bad("the checkpoint key is for %s: expected Ed25519 (dcann key new)", key.Algorithm())
+	}
+	return note.NewEd25519VerifierKey(origin, public)
 }
 
 // CheckWitnessKey returns an error of kind Invalid if key cannot stand in a line "witness".

@@ -74,7 +74,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 
 // signAndPropose takes one checkpoint through all steps: check, sign, cosign and commit.
 func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) error {
-	key, err := logsigner.VerifierKey(checkpoint.Origin, p.LogSigner.Key.Public())
+	key, err := proof.VerifierKey(checkpoint.Origin, p.LogSigner.Key.Public())
 	if err != nil {
 		return err
 	}

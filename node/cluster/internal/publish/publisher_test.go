@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // The leader, a, signs a checkpoint only if one of the other two voters reports the same root hash. If both report another
@@ -84,7 +85,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 // A restore changes the log's name, so the policy's checkpoint keys no longer apply. Every voter says so, but none is unhealthy.
 func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	n := newEmptyNode(t)
-	otherLog, err := logsigner.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
+	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
 	noError(t, err)
 	n.raiseClusterVersion()
 	n.installPolicy(otherLog)

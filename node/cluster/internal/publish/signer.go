@@ -148,7 +148,7 @@ func (s *Signer) checkSettings() error {
 	}
 
 	_, logName, _ := strings.Cut(published.Origin, "/")
-	key, err := logsigner.VerifierKey(s.LogSigner.Host+"/"+logName, s.LogSigner.Key.Public())
+	key, err := proof.VerifierKey(s.LogSigner.Host+"/"+logName, s.LogSigner.Key.Public())
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (s *Signer) checkFirstKey() error {
 		return nil
 	}
 
-	key, err := logsigner.VerifierKey(first.Origin, s.LogSigner.Key.Public())
+	key, err := proof.VerifierKey(first.Origin, s.LogSigner.Key.Public())
 	if err != nil {
 		return err
 	}

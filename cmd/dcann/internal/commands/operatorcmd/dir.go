@@ -27,7 +27,6 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/proof"
@@ -60,7 +59,7 @@ func (d clusterDir) logKey() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return logsigner.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public)
+	return proof.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public)
 }
 
 // publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.

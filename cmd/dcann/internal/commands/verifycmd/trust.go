@@ -18,7 +18,6 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/text"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -159,7 +158,7 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key, err := logsigner.VerifierKey(origin, public)
+	key, err := proof.VerifierKey(origin, public)
 	return key, program.ConfigError(err)
 }
 

@@ -5,11 +5,11 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 func newLogKey(origin string) string {
-	return rogue.Must(logsigner.VerifierKey(origin, testkit.Key().Public()))
+	return rogue.Must(proof.VerifierKey(origin, testkit.Key().Public()))
 }
 
 func TestNewTrustFileReplacesOnlyItsCountrysLogs(t *testing.T) {

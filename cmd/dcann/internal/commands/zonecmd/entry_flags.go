@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 type keyFlags struct{ accreditation, checkpoint, drop []string }
@@ -94,7 +94,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 	if err != nil {
 		return "", "", err
 	}
-	logKey, _ = logsigner.VerifierKey(origin, public)
+	logKey, _ = proof.VerifierKey(origin, public)
 	return key, logKey, nil
 }
 

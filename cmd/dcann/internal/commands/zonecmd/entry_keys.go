@@ -10,7 +10,6 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -49,7 +48,7 @@ func addKeys(ctx context.Context, s *program.Session, entry *board.Entry, dir st
 	if err != nil {
 		return err
 	}
-	entry.Logs[0].Key, err = logsigner.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
+	entry.Logs[0].Key, err = proof.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
 	return err
 }
 
