@@ -2,10 +2,6 @@ package zonecmd
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -15,15 +11,13 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/keyring"
-	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 )
 
-func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
+func newEntryCommand(s *program.Session, read board.ReadNode) *cobra.Command {
 	var options entryOptions
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR [--operator NAME --contact ADDRESS]",
@@ -106,34 +100,42 @@ func (o *entryOptions) parse() error {
 	return setWitnessedBy(entry, o.witnessedBy)
 }
 
-func (o *entryOptions) run(ctx context.Context, s *program.Session, read ReadNode) error {
+func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.ReadNode) error {
 	if err := o.parse(); err != nil {
 		return err
 	}
 	entry := &o.entry
 	entry.Created = s.Now().UTC().Truncate(time.Second)
 
-	voter, err := readCluster(s, &entry.Country, o.dir, read)
+	cluster, err := board.ReadCluster(entryEnv(s), &entry.Country, o.dir, read)
 	if err != nil {
 		return errtag.Usagef("--cluster %s: %w", o.dir, err)
 	}
 
-	var answers []endpointAnswer
 	if !o.offline {
-		answers, err = askEndpoints(ctx, s, entry.Endpoints)
-		if err != nil {
+		if _, err := s.Network().TLS(); err != nil {
+			return err
+		}
+		if err := cluster.Ask(ctx, entry.Endpoints); err != nil {
 			return err
 		}
 	}
-	if err := addKeys(ctx, s, entry, o.dir, voter, o.successor, answers); err != nil {
+	if err := cluster.AddKeys(ctx, entry, o.successor); err != nil {
 		return program.ConfigError(err)
 	}
 	if err := o.keys.apply(s, entry); err != nil {
 		return err
 	}
 
-	reportEndpoints(ctx, s, entry.Country, answers)
+	cluster.ReportEndpoints(ctx, entry.Country)
 	return program.WriteJSON(s.Stdout, entry)
+}
+
+func entryEnv(s *program.Session) board.Env {
+	connect := func(url string, o client.Options) (*client.Client, error) {
+		return s.Network().ClientAt(url, "--endpoint", o)
+	}
+	return board.Env{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().Describe}
 }
 
 // setWitnessedBy reads the values of --witnessed-by.
@@ -151,75 +153,4 @@ func setWitnessedBy(entry *board.Entry, codes []string) error {
 		entry.WitnessedBy = append(entry.WitnessedBy, code)
 	}
 	return nil
-}
-
-// Node has the settings of a node that an entry is made from.
-type Node struct {
-	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
-
-	Country registry.Country // may be empty
-
-	Listed  bool // its own list of voters includes it, which may be outdated
-	Replica bool
-}
-
-// ReadNode reads the configuration file of a node.
-type ReadNode func(path string) (Node, error)
-
-// readCluster returns the settings of a node that signs. It adds the endpoints to an entry that has none.
-func readCluster(s *program.Session, entry *federation.Country, dir string, read ReadNode) (voter Node, _ error) {
-	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
-	var nodes []Node
-	for _, file := range files {
-		config, err := read(filepath.Join(dir, file))
-		if err != nil {
-			return voter, err
-		}
-		if config.CheckpointKey != "" && (config.Listed || !voter.Listed) {
-			voter = config
-		}
-		nodes = append(nodes, config)
-	}
-
-	if voter.CheckpointKey == "" {
-		return voter, errors.New("no node in the directory has a checkpoint key")
-	}
-	warnOfOtherCheckpointKeys(s, voter, nodes)
-
-	if len(entry.Endpoints) == 0 {
-		entry.Endpoints = defaultEndpoints(s, nodes)
-	}
-	return voter, nil
-}
-
-// warnOfOtherCheckpointKeys warns if listed voters have different keys. A removed node's stale file still lists that node.
-func warnOfOtherCheckpointKeys(s *program.Session, voter Node, nodes []Node) {
-	for _, n := range nodes {
-		if !n.Listed || n.CheckpointKey == voter.CheckpointKey {
-			continue
-		}
-
-		chosen, chosenErr := keyring.PeekKey(voter.CheckpointKey)
-		other, otherErr := keyring.PeekKey(n.CheckpointKey)
-		if chosenErr == nil && otherErr == nil && chosen.Public.Multikey() != other.Public.Multikey() {
-			s.Say("WARNING: the entry has the checkpoint key of %s, but %s has another, so one may be retired: "+
-				"correct the outdated copy, or delete its directory if that node was removed", voter.Name, n.Name)
-		}
-	}
-}
-
-// defaultEndpoints returns the URLs of listed voters and read replicas. If no node is listed, all nodes count.
-func defaultEndpoints(s *program.Session, nodes []Node) (urls []string) {
-	anyListed := slices.ContainsFunc(nodes, func(n Node) bool { return n.Listed })
-	for _, n := range nodes {
-		if anyListed && !n.Listed && !n.Replica {
-			s.Say("the entry omits the endpoint of %s, which the setting node does not list. "+
-				"If it is a voter, run dcann cluster update-config, or use --endpoint", n.Name)
-			continue
-		}
-		if url := n.endpoint(); !slices.Contains(urls, url) {
-			urls = append(urls, url)
-		}
-	}
-	return urls
 }

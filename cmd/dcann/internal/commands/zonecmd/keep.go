@@ -2,15 +2,9 @@ package zonecmd
 
 import (
 	"context"
-	"errors"
-	"io"
-	"io/fs"
-	"log/slog"
 	"net/http"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,50 +13,26 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/federation/keeper"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/errtext"
 	"github.com/dcann/dcann/internal/keyring"
-	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/timeutil"
-	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // Keeper is the server of dcann zone keep.
 var Keeper = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", Words: "zone keep", Quiet: true,
-	Needs: []string{"dir"}, Short: settings.OnlyShared, LogAsOutput: true, New: func() settings.Role { return new(keeper) }}
+	Needs: []string{"dir"}, Short: settings.OnlyShared, LogAsOutput: true, New: func() settings.Role { return new(keeperRole) }}
 
-// keeper is the role of dcann zone keep.
-type keeper struct {
+// keeperRole is the role of dcann zone keep.
+type keeperRole struct {
 	dir, keyName string
 	once         bool
 
-	key  keyring.Signer // set by Load
-	root []byte         // the same
-
-	now     func() time.Time
-	memory  *federation.Follower  // its own copy of the zone
-	failure atomic.Pointer[error] // of the last signing
-
-	direct, guarded http.RoundTripper // to the endpoints of a test zone, and of a real one
-
-	asked      time.Time   // when it last asked the zone's endpoints
-	unanswered bool        // none of them has served a zone then
-	newer      *servedZone // what an endpoint has served, until it is in dir
+	// Load sets these.
+	key             keyring.Signer
+	root            []byte
+	direct, guarded http.RoundTripper
 }
-
-const (
-	keepEvery = time.Hour
-	askEvery  = time.Minute     // the zone's endpoints, for a newer zone
-	lookEvery = 5 * time.Second // for what was published, and after a failure
-)
-
-// followedDir is the keeper's copy of the zone, below its data.
-const followedDir = "followed"
 
 func newKeepCommand(s *program.Session) *cobra.Command {
 	c := serving.Command(Keeper, s, &cobra.Command{
@@ -130,7 +100,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	})
 }
 
-func (k *keeper) Add(s *settings.Settings) {
+func (k *keeperRole) Add(s *settings.Settings) {
 	f := s.Flags
 	settings.AddPassphrase(f)
 	s.AddNetwork()
@@ -141,7 +111,7 @@ func (k *keeper) Add(s *settings.Settings) {
 	settings.Annotate(f, settings.IsPath, "dir", "key")
 }
 
-func (k *keeper) Check(s *settings.Settings) (err error) {
+func (k *keeperRole) Check(s *settings.Settings) (err error) {
 	if err := s.Require("dir", "key"); err != nil {
 		return err
 	}
@@ -151,7 +121,7 @@ func (k *keeper) Check(s *settings.Settings) (err error) {
 		}
 	}
 
-	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
+	if strings.HasPrefix(keeper.CopyDir(s.Service.Data)+"/", k.dir+"/") {
 		return errtag.Usagef("--data %s is inside --dir: choose a separate directory, "+
 			"so that restoring --dir from a backup does not also roll back --data",
 			s.Service.Data)
@@ -163,7 +133,7 @@ func (k *keeper) Check(s *settings.Settings) (err error) {
 	return nil
 }
 
-func (k *keeper) Load(s *settings.Settings) (err error) {
+func (k *keeperRole) Load(s *settings.Settings) (err error) {
 	if k.key, err = s.Session.Keyring().Key(k.keyName); err != nil {
 		return err
 	}
@@ -181,130 +151,7 @@ func (k *keeper) Load(s *settings.Settings) (err error) {
 	return err
 }
 
-// Open signs for the first time. A key that is not the online key ends the keeper, and so does a directory that it
-// may not write to. Other failures are tried again.
-func (k *keeper) Open(ctx context.Context, env *settings.Env) (_ *server.Parts, err error) {
-	k.now = env.Session.Now
-	copied := federation.Dir(filepath.Join(env.Service.Data, followedDir))
-	if k.memory, err = federation.NewFollower(federation.Config{Root: k.root, Dir: copied, Now: k.now}); err != nil {
-		return nil, err
-	}
-
-	if !k.once {
-		k.askEndpoints(ctx, env.Log)
-	}
-	switch err := k.sign(ctx, env.Log); {
-	case k.once:
-		return &server.Parts{Run: func(context.Context) error { return err }}, nil
-	case errors.Is(err, registry.Forbidden), errors.Is(err, fs.ErrPermission):
-		return nil, err
-	}
-
-	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))
-	look := func() {
-		if k.now().Sub(k.asked).Abs() >= askEvery {
-			k.askEndpoints(ctx, env.Log)
-		}
-		if k.due(ctx) && ctx.Err() == nil {
-			_ = k.sign(ctx, env.Log) // it is logged, and tried again
-		}
-	}
-	return &server.Parts{Public: k.handler(), Checks: k.checks,
-		Run: server.Runs(func(ctx context.Context) { timeutil.Every(ctx, lookEvery, look) }),
-		Describe: func(ready *server.Addresses) {
-			if ready.HTTP != "" {
-				ready.Zone = ready.HTTP + wire.PathZone
-			}
-		}}, nil
-}
-
-// askEndpoints looks for a zone that is newer than the one in the directory. The next signing takes it.
-func (k *keeper) askEndpoints(ctx context.Context, log *slog.Logger) {
-	k.asked = k.now()
-	own, err := board.Published(federation.Dir(k.dir), k.root)
-	if err != nil { // the signing reports it
-		return
-	}
-
-	transport := k.guarded
-	if own.Test {
-		transport = k.direct
-	}
-	newer, err := findNewerZone(ctx, k.root, own, transport)
-	if newer != nil {
-		k.newer = newer
-	}
-
-	// This stays out of /readyz, because the keeper runs before the registries on the first day.
-	if err != nil && !k.unanswered && ctx.Err() == nil {
-		log.Warn("no registry has served a root zone that verifies, so the keeper cannot tell whether its own is the newest: "+
-			"if the registries run, check the settings ca and proxy-all", "error", err)
-	}
-	k.unanswered = err != nil
-}
-
-// takeNewer writes the zone that askEndpoints has found, if any, to the directory.
-func (k *keeper) takeNewer(log *slog.Logger) error {
-	if k.newer == nil {
-		return nil
-	}
-	if err := k.newer.writeTo(federation.Dir(k.dir)); err != nil {
-		return err
-	}
-
-	log.Warn("the directory had an old root zone, so a newer one was taken from a registry",
-		"endpoint", k.newer.url, "version", k.newer.Version.Targets.Version)
-	k.newer = nil
-	return nil
-}
-
-// due takes up what was published, and reports whether it is time to sign.
-func (k *keeper) due(ctx context.Context) bool {
-	if k.memory.RefreshFrom(ctx, federation.Dir(k.dir)) != nil || *k.failure.Load() != nil || k.newer != nil {
-		return true
-	}
-	return k.memory.Zone().Timestamp().Expires.Sub(k.now()) <= federation.TimestampValidity-keepEvery
-}
-
-func (k *keeper) sign(ctx context.Context, log *slog.Logger) error {
-	err := k.takeNewer(log)
-	if err == nil {
-		err = board.Keep(ctx, federation.Dir(k.dir), k.memory, k.key, k.now())
-	}
-
-	switch before := k.failure.Swap(&err); {
-	case err == nil:
-		log.Info("signed", "valid_until", k.memory.Zone().Timestamp().Expires)
-		for _, warning := range k.memory.Zone().Warnings(k.now()) {
-			log.Warn("root zone", "what", warning)
-		}
-	case !k.once && (before == nil || *before == nil):
-		log.Error("the root zone cannot be signed", "error", err)
-	}
-	return err
-}
-
-func (k *keeper) checks() readiness.List {
-	if err := *k.failure.Load(); err != nil {
-		return readiness.List{readiness.Fail.Texts("signing", "the root zone cannot be signed: "+errtext.CauseOrLog(err))}
-	}
-	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.Texts("zone-expiry", k.memory.Zone().Warnings(k.now())...)}
-}
-
-func (k *keeper) handler() http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+wire.PathZone+"{file}", func(w http.ResponseWriter, r *http.Request) {
-		switch f, err := federation.Dir(k.dir).Open(r.Context(), r.PathValue("file")); {
-		case errors.Is(err, fs.ErrNotExist):
-			http.NotFound(w, r)
-		case err != nil:
-			requestlog.SetReason(w, errtext.Cause(err))
-			http.Error(w, "the server cannot read this file of the root zone from its disk", http.StatusInternalServerError)
-		default:
-			defer f.Close()
-			w.Header().Set("Content-Type", wire.TypeJSON)
-			_, _ = io.Copy(w, f) // a follower notices a file that is cut short
-		}
-	})
-	return mux
+func (k *keeperRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
+	return keeper.Open(ctx, keeper.Env{Dir: federation.Dir(k.dir), Root: k.root, Data: env.Service.Data, Key: k.key, Once: k.once,
+		Direct: k.direct, Guarded: k.guarded, Now: env.Session.Now, Log: env.Log, Metrics: env.Metrics})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/registry/wire"
@@ -20,10 +21,13 @@ const (
 	maxNodeWarnings   = 8
 )
 
+// readinessWait is how long the endpoints may take to answer.
+const readinessWait = 3 * time.Second
+
 // nodeWarnings returns the distinct warnings in the endpoints' /readyz. A client sees only that a proof is missing or old, while
 // the leader knows why.
 func nodeWarnings(ctx context.Context, endpoints []string, transport http.RoundTripper) (all []string) {
-	ctx, cancel := context.WithTimeout(ctx, tryWait)
+	ctx, cancel := context.WithTimeout(ctx, readinessWait)
 	defer cancel()
 
 	reports := make([]readiness.Report, len(endpoints))

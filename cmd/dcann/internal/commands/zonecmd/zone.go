@@ -25,7 +25,7 @@ import (
 )
 
 // NewCommand returns dcann zone.
-func NewCommand(s *program.Session, read ReadNode) *cobra.Command {
+func NewCommand(s *program.Session, read board.ReadNode) *cobra.Command {
 	return cli.Group("zone", "manage the root zone, the signed list of countries",
 		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
 is a directory of static files (TUF). A board signs it, and no member can sign it alone.

@@ -1,4 +1,4 @@
-package zonecmd
+package board
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -59,7 +59,7 @@ func TestLogThatNoLeaderConfirmsIsRefused(t *testing.T) {
 	}))
 	defer node.Close()
 
-	answers, err := askEndpoints(ctx, new(program.Session), []string{node.URL})
+	answers, err := askEndpoints(ctx, Env{Client: client.New}, []string{node.URL})
 	if !errors.Is(err, registry.Unavailable) {
 		t.Errorf("got %v and %+v: expected that the log is not confirmed", err, answers)
 	}

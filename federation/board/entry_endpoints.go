@@ -1,4 +1,4 @@
-package zonecmd
+package board
 
 import (
 	"cmp"
@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/cause"
@@ -82,20 +81,22 @@ func (a endpointAnswer) unconfirmedError() error {
 	return registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v", a.url, a.unconfirmed)
 }
 
-// askEndpoints asks each endpoint whose it is. For as long as --retry allows, it waits for a leader to confirm the log.
-func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]endpointAnswer, error) {
-	if _, err := s.Network().TLS(); err != nil {
-		return nil, err
-	}
+// Ask asks each endpoint whose it is. Without it, the entry names the registry's first log, and has the keys of its first policy.
+func (c *Cluster) Ask(ctx context.Context, urls []string) (err error) {
+	c.answers, err = askEndpoints(ctx, c.env, urls)
+	return err
+}
 
+// askEndpoints returns the endpoints' answers. For as long as Env.Retry allows, it waits for a leader to confirm the log.
+func askEndpoints(ctx context.Context, env Env, urls []string) ([]endpointAnswer, error) {
 	var earlier error // of the previous round
 	var ended error   // of any round, since the node that knows of a restore may stop responding
-	deadline := time.Now().Add(s.Retry)
+	deadline := time.Now().Add(env.Retry)
 	for {
 		answers := make([]endpointAnswer, len(urls))
 		var work sync.WaitGroup
 		for i, url := range urls {
-			work.Go(func() { answers[i] = askEndpoint(ctx, s, url) })
+			work.Go(func() { answers[i] = askEndpoint(ctx, env, url) })
 		}
 		work.Wait()
 
@@ -121,14 +122,14 @@ func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]end
 		if ended != nil {
 			return nil, ended
 		}
-		return answers, acceptUnconfirmed(s, answers, unconfirmed)
+		return answers, acceptUnconfirmed(env, answers, unconfirmed)
 	}
 }
 
 // askEndpoint asks one endpoint. A restored node names the ended log until its first leader begins the new one.
-func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAnswer {
+func askEndpoint(ctx context.Context, env Env, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
-	a.who, a.err = describe(ctx, s, url)
+	a.who, a.err = describe(ctx, env, url)
 	if a.who.RestorePending != nil && *a.who.RestorePending {
 		a.ended = registry.Errorf(registry.Unavailable,
 			"%s was restored or recovered, and has not begun its new log: try again when the cluster has a leader", url)
@@ -137,9 +138,9 @@ func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAn
 		return a
 	}
 
-	present, err := presentOrigin(ctx, s, url)
+	present, err := presentOrigin(ctx, env, url)
 	if err == nil && present != a.who.LogOrigin {
-		a.who, a.err = describe(ctx, s, url)
+		a.who, a.err = describe(ctx, env, url)
 	}
 	if err == nil && present != a.who.LogOrigin {
 		err = registry.Errorf(registry.Unavailable, "the registry signs the log %s, but %s still names another: try again", present, url)
@@ -150,8 +151,8 @@ func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAn
 }
 
 // presentOrigin returns the name of the log that a registry signs now. The read is linearizable, so it waits for a leader.
-func presentOrigin(ctx context.Context, s *program.Session, url string) (string, error) {
-	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
+func presentOrigin(ctx context.Context, env Env, url string) (string, error) {
+	c, err := env.Client(url, client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
 	if err != nil {
 		return "", err
 	}
@@ -178,7 +179,7 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 }
 
 // acceptUnconfirmed turns unconfirmed into a warning, if the registry is only unavailable and a node rules out a pending restore.
-func acceptUnconfirmed(s *program.Session, answers []endpointAnswer, unconfirmed error) error {
+func acceptUnconfirmed(env Env, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {
 		if a.unconfirmed != nil && !errors.Is(a.unconfirmed, registry.Unavailable) {
@@ -192,7 +193,8 @@ func acceptUnconfirmed(s *program.Session, answers []endpointAnswer, unconfirmed
 		return fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
 	}
 
-	s.Say("WARNING: %v. The entry has the last log that the endpoints know: if other nodes were restored, it has ended", unconfirmed)
+	env.Say("WARNING: %v. The entry has the last log that the endpoints know: if other nodes were restored, it has ended",
+		unconfirmed)
 	return nil
 }
 
@@ -209,7 +211,7 @@ func epochOf(who wire.Registry) uint64 {
 }
 
 // latestEpoch returns the highest epoch among a country's endpoints. A node from before a restore may still run.
-func latestEpoch(s *program.Session, country registry.Country, answers []endpointAnswer) uint64 {
+func latestEpoch(env Env, country registry.Country, answers []endpointAnswer) uint64 {
 	var epochs []uint64
 	for _, a := range answers {
 		if a.err == nil && a.who.Country == country {
@@ -221,37 +223,37 @@ func latestEpoch(s *program.Session, country registry.Country, answers []endpoin
 		return slices.Max(epochs)
 	}
 	if len(answers) > 0 {
-		s.Say("no endpoint has named its log, so the entry has the registry's first log: after a restore, that is the wrong one")
-		s.Say("the entry also has the accreditation keys of the first policy: remove any that you have withdrawn")
+		env.Say("no endpoint has named its log, so the entry has the registry's first log: after a restore, that is the wrong one")
+		env.Say("the entry also has the accreditation keys of the first policy: remove any that you have withdrawn")
 	}
 	return 0
 }
 
-// reportEndpoints says what is wrong with each endpoint. It refuses nothing: the nodes may start later.
-func reportEndpoints(ctx context.Context, s *program.Session, entry federation.Country, answers []endpointAnswer) {
-	errs := make([]error, len(answers))
+// ReportEndpoints says what is wrong with each endpoint. It refuses nothing: the nodes may start later.
+func (c *Cluster) ReportEndpoints(ctx context.Context, entry federation.Country) {
+	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup
-	for i, a := range answers {
-		work.Go(func() { errs[i] = checkEndpoint(ctx, s, entry, a) })
+	for i, a := range c.answers {
+		work.Go(func() { errs[i] = checkEndpoint(ctx, c.env, entry, a) })
 	}
 	work.Wait()
 
-	for i, a := range answers {
+	for i, a := range c.answers {
 		if errs[i] != nil {
-			s.Say("WARNING: %s: %v", a.url, errs[i])
+			c.env.Say("WARNING: %s: %v", a.url, errs[i])
 		} else {
-			s.Say("%s answers for country %s, with the expected log", a.url, entry.Code)
+			c.env.Say("%s answers for country %s, with the expected log", a.url, entry.Code)
 		}
 	}
 	if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
-		s.Say("fix the endpoint problems above, or name other addresses with --endpoint, " +
+		c.env.Say("fix the endpoint problems above, or name other addresses with --endpoint, " +
 			"before you send the country's entry to the board: changing it later needs another board decision")
 	}
 }
 
-func checkEndpoint(ctx context.Context, s *program.Session, entry federation.Country, a endpointAnswer) error {
+func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a endpointAnswer) error {
 	if rest, plain := strings.CutPrefix(a.url, "http://"); a.err != nil && plain {
-		if _, err := describe(ctx, s, "https://"+rest); err == nil {
+		if _, err := describe(ctx, env, "https://"+rest); err == nil {
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
 		}
 	}
@@ -295,8 +297,8 @@ func isGuarded(ctx context.Context, url string) bool {
 	return cause.Of(err) == cause.AddressNotPublic
 }
 
-func describe(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
-	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
+func describe(ctx context.Context, env Env, url string) (wire.Registry, error) {
+	c, err := env.Client(url, client.Options{Timeout: tryWait})
 	if err != nil {
 		return wire.Registry{}, err
 	}

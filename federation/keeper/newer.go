@@ -1,4 +1,4 @@
-package zonecmd
+package keeper
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package zonecmd
+package board
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -60,20 +58,20 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 // policies had. If it cannot verify that policy, the country keeps the keys in the root zone. Only a chain of signed policies
 // can add or remove a key. Otherwise an intruder on one node could get a key into the root zone, or stop all lookups by
 // getting one out.
-func addPolicyKeys(ctx context.Context, s *program.Session, entry *board.Entry, root policyRoot, epoch uint64,
+func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, epoch uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
 		hasNothingNew := root.first != nil && a.who.Policy.Version <= root.first.Version
 		return a.err != nil || a.who.Country != root.country || hasNothingNew
 	})
 
-	chain, err := longestPolicyChain(ctx, s, root, epoch, answers)
+	chain, err := longestPolicyChain(ctx, env, root, epoch, answers)
 	if err != nil {
 		return err
 	}
-	if len(chain) == 0 || !checkClaims(s, chain, epoch, answers) {
+	if len(chain) == 0 || !checkClaims(env, chain, epoch, answers) {
 		entry.Claimed = claimedKeys(epoch, answers)
-		s.Say("WARNING: the current policy could not be verified, so the country keeps the keys that the root zone has. "+
+		env.Say("WARNING: the current policy could not be verified, so the country keeps the keys that the root zone has. "+
 			"The nodes claim %s. If you have withdrawn another key, name it with --drop-key. "+
 			"To join a zone, name each of your keys with --add-accreditation-key", entry.Claimed)
 		return nil
@@ -83,8 +81,8 @@ func addPolicyKeys(ctx context.Context, s *program.Session, entry *board.Entry, 
 	entry.Drop = droppedKeys(chain)
 	entry.Allowed = chain[len(chain)-1].Checkpoint
 	if root.first == nil || !slices.Equal(entry.Accreditation, root.first.Accreditation) {
-		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", entry.Accreditation)
-		warnOfUnknownKeys(s, root, chain)
+		env.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", entry.Accreditation)
+		warnOfUnknownKeys(env, root, chain)
 	}
 	return nil
 }
@@ -121,7 +119,7 @@ func droppedKeys(chain []acceptedPolicy) (dropped []string) {
 
 // checkClaims compares the keys that the endpoints claim with the signed ones. It returns false if the current log has a later policy
 // than the chain, with other keys.
-func checkClaims(s *program.Session, chain []acceptedPolicy, epoch uint64, answers []endpointAnswer) (isCurrent bool) {
+func checkClaims(env Env, chain []acceptedPolicy, epoch uint64, answers []endpointAnswer) (isCurrent bool) {
 	newest := chain[len(chain)-1]
 	isCurrent = true
 
@@ -140,7 +138,7 @@ func checkClaims(s *program.Session, chain []acceptedPolicy, epoch uint64, answe
 			isCurrent = false
 			continue
 		}
-		s.Say("WARNING: %s has other accreditation keys in policy %d than the signed policy %d. A restore has lost a policy, "+
+		env.Say("WARNING: %s has other accreditation keys in policy %d than the signed policy %d. A restore has lost a policy, "+
 			"or a node is dishonest: check the entry's keys before you send it", a.url, claimed.Version, signed.Version)
 	}
 	return isCurrent
@@ -148,7 +146,7 @@ func checkClaims(s *program.Session, chain []acceptedPolicy, epoch uint64, answe
 
 // warnOfUnknownKeys warns of each key of the newest policy that a thief may have added with a stolen one. The entry keeps such keys,
 // because resolvers reject a country whose entry lacks a key of its policy.
-func warnOfUnknownKeys(s *program.Session, root policyRoot, chain []acceptedPolicy) {
+func warnOfUnknownKeys(env Env, root policyRoot, chain []acceptedPolicy) {
 	known := root.own
 	if root.first != nil {
 		known = slices.Concat(known, root.first.Accreditation)
@@ -163,7 +161,7 @@ func warnOfUnknownKeys(s *program.Session, root policyRoot, chain []acceptedPoli
 		for added > 0 && slices.Contains(chain[added-1].Accreditation, key) {
 			added--
 		}
-		s.Say("WARNING: policy %d added the accreditation key %s at %s, and no key file in the cluster's directory shows that key. "+
+		env.Say("WARNING: policy %d added the accreditation key %s at %s, and no key file in the cluster's directory shows that key. "+
 			"If it is not yours, do not send this entry: remove the key with dcann policy next, and run this command again",
 			chain[added].Version, key, wire.Time(chain[added].accepted))
 	}
@@ -186,7 +184,7 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 }
 
 // longestPolicyChain returns the policies that follow from root, from the endpoints of the log with this epoch. It may be empty.
-func longestPolicyChain(ctx context.Context, s *program.Session, root policyRoot, epoch uint64,
+func longestPolicyChain(ctx context.Context, env Env, root policyRoot, epoch uint64,
 	answers []endpointAnswer) ([]acceptedPolicy, error) {
 	longest := root.chain()
 	signed := map[uint64]string{} // by version
@@ -194,9 +192,9 @@ func longestPolicyChain(ctx context.Context, s *program.Session, root policyRoot
 		if epochOf(a.who) != epoch {
 			continue
 		}
-		entries, err := fetchPolicies(ctx, s, a.url, root.country)
+		entries, err := fetchPolicies(ctx, env, a.url, root.country)
 		if err != nil {
-			s.Say("WARNING: cannot fetch the signed policies from %s: %v", a.url, err)
+			env.Say("WARNING: cannot fetch the signed policies from %s: %v", a.url, err)
 			continue
 		}
 
@@ -221,8 +219,8 @@ func longestPolicyChain(ctx context.Context, s *program.Session, root policyRoot
 }
 
 // fetchPolicies returns an endpoint's unverified history of policies, oldest first.
-func fetchPolicies(ctx context.Context, s *program.Session, url string, country registry.Country) ([]proof.Entry, error) {
-	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
+func fetchPolicies(ctx context.Context, env Env, url string, country registry.Country) ([]proof.Entry, error) {
+	c, err := env.Client(url, client.Options{Timeout: tryWait})
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,191 @@
+// Package keeper is the server that re-signs the root zone's snapshot and timestamp, so that the zone does not expire. It also
+// serves the zone, and replaces an outdated directory with a newer zone from the registries.
+package keeper
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Env is what a keeper needs from its caller.
+type Env struct {
+	Dir  federation.Dir // the published zone
+	Root []byte         // its first root file
+	Data string         // the keeper's own directory
+	Key  jws.Signer     // the online key
+	Once bool           // sign once, and ask no registry
+
+	Direct, Guarded http.RoundTripper // to the endpoints of a test zone, and of a real one; unused with Once
+
+	Now     func() time.Time
+	Log     *slog.Logger
+	Metrics prometheus.Registerer
+}
+
+// CopyDir returns where a keeper with this Env.Data has its own copy of the zone.
+func CopyDir(data string) string { return filepath.Join(data, "followed") }
+
+type keeper struct {
+	Env
+	memory  *federation.Follower  // its own copy of the zone
+	failure atomic.Pointer[error] // of the last signing
+
+	asked      time.Time   // when it last asked the zone's endpoints
+	unanswered bool        // none of them has served a zone then
+	newer      *servedZone // what an endpoint has served, until it is in Dir
+}
+
+const (
+	keepEvery = time.Hour
+	askEvery  = time.Minute     // the zone's endpoints, for a newer zone
+	lookEvery = 5 * time.Second // for what was published, and after a failure
+)
+
+// Open signs for the first time, and returns the server. A key that is not the online key ends the keeper, and so does a
+// directory that it may not write to. Other failures are tried again.
+func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
+	k := &keeper{Env: env}
+	copied := federation.Dir(CopyDir(k.Data))
+	if k.memory, err = federation.NewFollower(federation.Config{Root: k.Root, Dir: copied, Now: k.Now}); err != nil {
+		return nil, err
+	}
+
+	if !k.Once {
+		k.askEndpoints(ctx)
+	}
+	switch err := k.sign(ctx); {
+	case k.Once:
+		return &server.Parts{Run: func(context.Context) error { return err }}, nil
+	case errors.Is(err, registry.Forbidden), errors.Is(err, fs.ErrPermission):
+		return nil, err
+	}
+
+	k.Metrics.MustRegister(zonewatch.Metrics(k.memory))
+	look := func() {
+		if k.Now().Sub(k.asked).Abs() >= askEvery {
+			k.askEndpoints(ctx)
+		}
+		if k.due(ctx) && ctx.Err() == nil {
+			_ = k.sign(ctx) // it is logged, and tried again
+		}
+	}
+	return &server.Parts{Public: k.handler(), Checks: k.checks,
+		Run: server.Runs(func(ctx context.Context) { timeutil.Every(ctx, lookEvery, look) }),
+		Describe: func(ready *server.Addresses) {
+			if ready.HTTP != "" {
+				ready.Zone = ready.HTTP + wire.PathZone
+			}
+		}}, nil
+}
+
+// askEndpoints looks for a zone that is newer than the one in the directory. The next signing takes it.
+func (k *keeper) askEndpoints(ctx context.Context) {
+	k.asked = k.Now()
+	own, err := board.Published(k.Dir, k.Root)
+	if err != nil { // the signing reports it
+		return
+	}
+
+	transport := k.Guarded
+	if own.Test {
+		transport = k.Direct
+	}
+	newer, err := findNewerZone(ctx, k.Root, own, transport)
+	if newer != nil {
+		k.newer = newer
+	}
+
+	// This stays out of /readyz, because the keeper runs before the registries on the first day.
+	if err != nil && !k.unanswered && ctx.Err() == nil {
+		k.Log.Warn("no registry has served a root zone that verifies, so the keeper cannot tell whether its own is the newest: "+
+			"if the registries run, check the settings ca and proxy-all", "error", err)
+	}
+	k.unanswered = err != nil
+}
+
+// takeNewer writes the zone that askEndpoints has found, if any, to the directory.
+func (k *keeper) takeNewer() error {
+	if k.newer == nil {
+		return nil
+	}
+	if err := k.newer.writeTo(k.Dir); err != nil {
+		return err
+	}
+
+	k.Log.Warn("the directory had an old root zone, so a newer one was taken from a registry",
+		"endpoint", k.newer.url, "version", k.newer.Version.Targets.Version)
+	k.newer = nil
+	return nil
+}
+
+// due takes up what was published, and reports whether it is time to sign.
+func (k *keeper) due(ctx context.Context) bool {
+	if k.memory.RefreshFrom(ctx, k.Dir) != nil || *k.failure.Load() != nil || k.newer != nil {
+		return true
+	}
+	return k.memory.Zone().Timestamp().Expires.Sub(k.Now()) <= federation.TimestampValidity-keepEvery
+}
+
+func (k *keeper) sign(ctx context.Context) error {
+	err := k.takeNewer()
+	if err == nil {
+		err = board.Keep(ctx, k.Dir, k.memory, k.Key, k.Now())
+	}
+
+	switch before := k.failure.Swap(&err); {
+	case err == nil:
+		k.Log.Info("signed", "valid_until", k.memory.Zone().Timestamp().Expires)
+		for _, warning := range k.memory.Zone().Warnings(k.Now()) {
+			k.Log.Warn("root zone", "what", warning)
+		}
+	case !k.Once && (before == nil || *before == nil):
+		k.Log.Error("the root zone cannot be signed", "error", err)
+	}
+	return err
+}
+
+func (k *keeper) checks() readiness.List {
+	if err := *k.failure.Load(); err != nil {
+		return readiness.List{readiness.Fail.Texts("signing", "the root zone cannot be signed: "+errtext.CauseOrLog(err))}
+	}
+	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.Texts("zone-expiry", k.memory.Zone().Warnings(k.Now())...)}
+}
+
+func (k *keeper) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+wire.PathZone+"{file}", func(w http.ResponseWriter, r *http.Request) {
+		switch f, err := k.Dir.Open(r.Context(), r.PathValue("file")); {
+		case errors.Is(err, fs.ErrNotExist):
+			http.NotFound(w, r)
+		case err != nil:
+			requestlog.SetReason(w, errtext.Cause(err))
+			http.Error(w, "the server cannot read this file of the root zone from its disk", http.StatusInternalServerError)
+		default:
+			defer f.Close()
+			w.Header().Set("Content-Type", wire.TypeJSON)
+			_, _ = io.Copy(w, f) // a follower notices a file that is cut short
+		}
+	})
+	return mux
+}
