@@ -27,6 +27,22 @@ func (p Peer) Validate() error {
 	return nil
 }
 
+// CheckAddress refuses addresses to which other nodes could not connect.
+func CheckAddress(address string) error {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || host == "" {
+		return fmt.Errorf("address %q: expected HOST:PORT, such as 10.0.0.1:7500", address)
+	}
+	if n, err := net.LookupPort("tcp", port); err != nil || n == 0 {
+		return fmt.Errorf("address %q: expected a port of 1 to 65535", address)
+	}
+	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
+		return fmt.Errorf("address %q is a wildcard, which is allowed only in the setting 'node-listen': "+
+			"set 'node-address' to an address at which other nodes reach this one", address)
+	}
+	return nil
+}
+
 // Network is the transport between the nodes of a registry (mutual TLS on one port). Package node implements it
 // with node/peer. Tests implement it with a network that loses messages.
 type Network interface {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,9 +11,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/provision"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -59,35 +57,12 @@ every node has loaded its new files, and you can take the next step.`,
 	return c
 }
 
-// nodeFilesIn returns the settings file of each node in a directory of dcann cluster init.
-func nodeFilesIn(dir string) ([]string, error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
-	if err != nil || len(paths) == 0 {
-		return nil, errtag.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
-			dir, nodeFile)
-	}
-	return paths, nil
-}
-
 func showStoredCertificates(a *program.Session, dir string) error {
-	paths, err := nodeFilesIn(dir)
+	stored, err := provision.Certificates(provisionEnv(a), dir)
 	if err != nil {
 		return err
 	}
-
-	stored := certificates{}
-	for _, path := range paths {
-		c, err := nodeconfig.ReadConfig(path)
-		if err != nil {
-			return err
-		}
-		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.Certificate()
-		if err != nil {
-			return errtag.Usage(err)
-		}
-		stored[c.Name] = wire.NodeCertificate(certificate)
-	}
-	return a.Show(stored, stored.write)
+	return a.Show(stored, certificates(stored).write)
 }
 
 func showLoadedCertificates(ctx context.Context, op *admin) error {

@@ -5,29 +5,17 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
-	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/federation/witness"
-	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/node/provision"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
-)
-
-// What a country's directory has beside the files of a cluster directory and those of serverSettings.
-const (
-	proposalFile = "proposal.json"
-	providerKey  = "provider-key.pem"
-	backupKey    = "backup-key.txt"
 )
 
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
@@ -46,7 +34,7 @@ type countryInit struct {
 	members, nodes                       []string
 	manualFounding                       bool
 
-	servers []countryServer // what nodes says
+	servers []provision.Server // what nodes says
 }
 
 func newCountryInitCommand(s *program.Session) *cobra.Command {
@@ -109,53 +97,34 @@ func (i *countryInit) run(s *program.Session) error {
 		return err
 	}
 
-	plan := nodesOf(i.servers)
-	warnOfLoopback(s, plan)
-	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
-	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
-	err = d.found(s, string(code), "", i.checkpointKey, func(p *registry.Policy) error {
-		entry.Accreditation = p.Accreditation
-		return nil
+	d, p, err := provision.NewCountry(provisionEnv(s), provision.CountryOptions{
+		Dir:            dir,
+		Code:           code,
+		Domain:         i.domain,
+		Operator:       i.operator,
+		Contact:        i.contact,
+		Members:        i.members,
+		Servers:        i.servers,
+		CheckpointKey:  i.checkpointKey,
+		ManualFounding: i.manualFounding,
 	})
 	if err != nil {
-		return err
-	}
-	log, err := d.logKey()
-	if err != nil {
-		return err
-	}
-	entry.Logs = []federation.Log{{Key: log}}
-
-	recipient, err := addBackupKey(&d)
-	if err != nil {
-		return err
-	}
-	keys, err := i.addServers(&d, recipient)
-	if err != nil {
-		return err
-	}
-
-	p, err := i.propose(s, entry, keys)
-	if err != nil {
-		return errtag.Usage(err)
-	}
-	if d.more[proposalFile], err = p.JSON(); err != nil {
 		return err
 	}
 
 	if err := s.RefusePassphrase(cli.SealAfterwards); err != nil {
 		return err
 	}
-	if err := d.write(plan, s.Now()); err != nil {
+	if err := d.Write(); err != nil {
 		return err
 	}
 
-	proposal := filepath.Join(i.dir, proposalFile)
+	proposal := filepath.Join(i.dir, provision.ProposalFile)
 	return s.Show(map[string]any{"dir": dir, "country": code, "proposal": proposal}, func(w io.Writer) {
 		fmt.Fprintf(w, "Wrote the files for country %s to %s.\n%d of the %d members must sign: dcann zone sign --key KEY %s\n",
 			code, i.dir, p.Board.Threshold, len(p.Board.Members), proposal)
 		fmt.Fprintf(w, "Then: dcann country pack --dir %s\n", i.dir)
-		if d.waitsForFounding() {
+		if d.WaitsForFounding() {
 			fmt.Fprintln(w, "Once all nodes run, on one of their servers: dcann cluster found --config /etc/dcann/node.yaml")
 		}
 	})
@@ -175,109 +144,14 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
 		return "", errtag.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
-	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
+	if i.servers, err = provision.ParseServers(i.nodes, i.domain); err != nil {
 		return "", err
 	}
 	if len(i.servers) < 3 {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
 	if s.Command.Flags().Changed("manual-founding") && !i.manualFounding && !code.UserAssigned() {
-		return "", errAutomaticFounding
+		return "", provision.ErrAutomaticFounding
 	}
 	return code, nil
-}
-
-// addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
-func (i *countryInit) addServers(d *clusterDir, backupRecipient string) (map[string]jws.PrivateKey, error) {
-	d.extras.settings = map[string]string{
-		"contact":           i.contact,
-		"data":              "/var/lib/dcann",
-		"trusted-proxies":   "127.0.0.1",
-		"zone":              i.servers[0].Zone(),
-		"zone-root":         extraFiles["zone-root"],
-		"shutdown-delay":    "5s",
-		"backup-dir":        "/var/backups/dcann",
-		"backup-recipients": backupRecipient,
-	}
-	if i.manualFounding {
-		d.extras.settings["manual-founding"] = "true"
-	}
-
-	paths := []string{providerKey}
-	keys := map[string]jws.PrivateKey{}
-	for _, server := range i.servers {
-		server.BackupRecipient = backupRecipient
-		files, err := server.settings()
-		if err != nil {
-			return nil, err
-		}
-		for _, f := range files {
-			d.more[server.path(f.Name)] = f.Data
-		}
-		for _, service := range server.keyUsers() {
-			paths = append(paths, server.path(keyOf(service)))
-		}
-	}
-
-	for _, path := range paths {
-		key, err := jws.GenerateKey(jws.Ed25519)
-		if err != nil {
-			return nil, err
-		}
-		keys[path] = key
-		if d.more[path], err = key.PEM(); err != nil {
-			return nil, err
-		}
-	}
-	return keys, nil
-}
-
-// addBackupKey adds an age identity to d, and returns its public key.
-func addBackupKey(d *clusterDir) (recipient string, err error) {
-	d.more[backupKey], recipient, err = backups.NewKey()
-	return recipient, err
-}
-
-// propose returns the first proposal of a zone with this country, its witness and its auditors.
-func (i *countryInit) propose(s *program.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
-	p := board.Propose(nil, s.Now())
-	first := i.servers[0]
-
-	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(i.members)/2 + 1,
-		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
-	for _, member := range i.members {
-		name, key, _ := strings.Cut(member, "=")
-		if p.Board.Members[name], _, err = s.Keyring().PublicKey(key); err != nil {
-			return nil, fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
-		}
-	}
-	if len(p.Board.Members) < max(3, len(i.members)) {
-		return nil, fmt.Errorf("--member names %d different members: expected at least three, with no name repeated, "+
-			"so that the board can still sign if one key is lost", len(p.Board.Members))
-	}
-
-	for _, server := range i.servers {
-		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])
-		if err != nil {
-			return nil, err
-		}
-		p.Countries.Auditors = append(p.Countries.Auditors, auditor)
-		entry.Endpoints = append(entry.Endpoints, "https://"+server.Host())
-	}
-	if entry.Cosigner, err = cosigner("witness."+i.domain, "https://witness."+i.domain, keys[first.path(keyOf("witness"))]); err != nil {
-		return nil, err
-	}
-
-	p.Countries.Test = entry.Code.UserAssigned()
-	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: max(1, board.AuditorMajority(len(i.servers)))}
-	p.SetCountry(entry, federation.Period{Since: s.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
-	return p, p.Check(nil, s.Now())
-}
-
-func cosigner(name, url string, key jws.PrivateKey) (federation.Cosigner, error) {
-	c, err := witness.NewCosigner(name, key)
-	if err != nil {
-		return federation.Cosigner{}, err
-	}
-	return federation.Cosigner{Key: c.Key(), URL: url}, nil
 }

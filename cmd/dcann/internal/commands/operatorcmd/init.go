@@ -12,12 +12,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/logsigner"
-	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/provision"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 const clusterInitLong = `Generates the configuration, certificates and keys for a cluster, in a new directory:
@@ -59,7 +56,7 @@ type clusterInit struct {
 	nodes, replicas          []string
 	add, addReplicas         []string
 	parts                    policyFlags
-	extra                    extraFlags
+	extra                    provision.NodeOptions
 }
 
 func newClusterInitCommand(a *program.Session) *cobra.Command {
@@ -91,14 +88,14 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 		}
 
 		if i.adds() {
-			plan, err := parsePlan(i.add, i.addReplicas)
+			plan, err := provision.ParsePlan(i.add, i.addReplicas)
 			if err != nil {
 				return err
 			}
-			return addNodes(a, i.dir, plan, i.extra)
+			return i.addNodes(a, plan)
 		}
 
-		plan, err := parsePlan(i.nodes, i.replicas)
+		plan, err := provision.ParsePlan(i.nodes, i.replicas)
 		if err != nil {
 			return err
 		}
@@ -111,6 +108,8 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 	cli.Required(c, "dir")
 	return c
 }
+
+const checkpointKeyHelp = "key `file` that all voters use to sign the log; may refer to an ssh-agent key (default: a new key)"
 
 func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty, except when adding a node")
@@ -125,7 +124,16 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 		"the operator's host name, which starts the log's name; required for a real country")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	i.parts.add(f)
-	i.extra.add(f)
+	addNodeOptions(f, &i.extra)
+}
+
+func addNodeOptions(f *pflag.FlagSet, o *provision.NodeOptions) {
+	f.StringVar(&o.TLSCert, "tls-cert", "", "PEM certificate for HTTPS, to copy; {node} in the path expands to each node's name")
+	f.StringVar(&o.TLSKey, "tls-key", "", "PEM private key for --tls-cert, to copy")
+	f.StringSliceVar(&o.Zone, "zone", nil, "`URL`s or directories of the root zone that the nodes follow")
+	f.StringVar(&o.ZoneRoot, "zone-root", "", "with --zone: trusted root file of the zone, to copy")
+	f.StringVar(&o.Witnesses, "witnesses", "", "trust file with the witnesses and their quorum, to copy; the new log's line is added")
+	f.StringArrayVar(&o.Settings, "set", nil, "`NAME=VALUE`: any other dcann serve setting, written verbatim; {node} expands to each node's name")
 }
 
 func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
@@ -146,188 +154,57 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 }
 
 // foundDir writes the directory of a new registry.
-func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plannedNode) error {
-	d := newClusterDir(layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost})
-	if err := logsigner.CheckHost(d.LogHost); err != nil {
-		return errtag.Usage(err)
-	}
-	warnOfLoopback(a, plan)
-	if n := len(d.Founders); n%2 == 0 {
-		a.Say("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
-			n, n/2-1, n-1)
-	}
-
-	err := d.found(a, i.country, i.policyFile, i.checkpointKey, func(p *registry.Policy) error {
+func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []provision.Node) error {
+	changePolicy := func(p *registry.Policy) error {
 		more, _, err := a.Keyring().Rotation(i.parts.accreditation)
 		if err != nil {
 			return err
 		}
 		p.Accreditation = append(p.Accreditation, more...)
 		return i.parts.apply(a, p, f)
+	}
+	d, err := provision.NewCluster(provisionEnv(a), provision.ClusterOptions{
+		NodeOptions:   i.extra,
+		Dir:           i.dir,
+		Plan:          plan,
+		PolicyFile:    i.policyFile,
+		Country:       i.country,
+		ChangePolicy:  changePolicy,
+		CheckpointKey: i.checkpointKey,
+		LogHost:       i.logHost,
+		LogHostChosen: f.Changed("log-host"),
 	})
 	if err != nil {
 		return err
 	}
 
-	isReal := !d.Country.UserAssigned()
-	if isReal && !f.Changed("log-host") { // clients pin the log's name for good, so it must not be the default
-		return errtag.Usagef("country %s needs --log-host, under which the registry signs its log: give a host name that you "+
-			"will keep, such as registry.example", d.Country)
-	}
-
-	if err := i.extra.read(&d); err != nil {
-		return err
-	}
-	if isReal {
-		if err := i.addProductionDefaults(&d); err != nil {
-			return err
-		}
-	}
 	if err := a.RefusePassphrase(cli.SealAfterwards); err != nil {
 		return err
 	}
-	if err := d.write(plan, a.Now()); err != nil {
+	if err := d.Write(); err != nil {
 		return err
 	}
-	return showPlan(a, d, plan, d.path(d.Founders[0].Name, nodeFile))
+	return showPlan(a, d, plan, d.ConfigFile(plan[0].Name)) // a plan begins with the voters
 }
 
-var errAutomaticFounding = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
-
-// addProductionDefaults adds the settings that a real country needs, unless --set has given them.
-func (i *clusterInit) addProductionDefaults(d *clusterDir) (err error) {
-	settings := d.extras.settings
-	if settings["manual-founding"] == "false" {
-		return errAutomaticFounding
-	}
-
-	if _, set := settings["backup-recipients"]; set {
-		return nil
-	}
-	if i.policyFile != "" { // the registry may exist already, and a second key would be in no safe
-		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
-			"which age-keygen -y backup-key.txt prints")
-	}
-	settings["backup-recipients"], err = addBackupKey(d)
-	return err
-}
-
-func parsePlan(nodes, replicas []string) ([]plannedNode, error) {
-	var plan []plannedNode
-	for i, text := range append(nodes[:len(nodes):len(nodes)], replicas...) {
-		n, err := parsePlannedNode(text, i >= len(nodes))
-		if err != nil {
-			return nil, err
-		}
-		plan = append(plan, n)
-	}
-	return plan, checkPlan(plan)
-}
-
-// founders returns the founding members of a plan. Replicas join later.
-func founders(plan []plannedNode) []peerrpc.Peer {
-	var list []peerrpc.Peer
-	for _, n := range plan {
-		if !n.Replica {
-			list = append(list, peerrpc.Peer{Name: n.Name, Address: n.Address})
-		}
-	}
-	return list
-}
-
-// found creates the keys and the first policy of a new cluster directory. The policy is that of
-// policyFile if there is one. Otherwise change applies the flags to the default policy, and a new
-// accreditation key signs it.
-func (d *clusterDir) found(a *program.Session, country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
-	if policyFile != "" {
-		err = d.readPolicy(policyFile)
-	} else {
-		err = d.newPolicy(a, country, change)
-	}
-	if err != nil {
-		return err
-	}
-	d.policy = append(d.policy, '\n')
-
-	if d.checkpointKey, err = firstCheckpointKey(a, checkpointKey); err != nil {
-		return err
-	}
-
-	if d.authority, err = newAuthority(d.Country, a.Now()); err != nil {
-		return err
-	}
-	d.trusted, _, err = d.authority.PEM()
-	return err
-}
-
-const checkpointKeyHelp = "key `file` that all voters use to sign the log; may refer to an ssh-agent key (default: a new key)"
-
-// firstCheckpointKey returns the content of the named key file or, if name is empty, of a new one.
-func firstCheckpointKey(a *program.Session, name string) ([]byte, error) {
-	if name == "" {
-		key, err := jws.GenerateKey(jws.Ed25519)
-		if err != nil {
-			return nil, err
-		}
-		return key.PEM()
-	}
-
-	file, _ := a.Keyring().KeyPath(name)
-	key, err := keyring.PeekKey(file)
-	switch {
-	case err != nil:
-		return nil, errtag.Usagef("--checkpoint-key: %w", err)
-	case key.Sealed:
-		return nil, errtag.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
-	case key.Private == nil:
-		return nil, errtag.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
-	case key.Public.Algorithm() != jws.Ed25519:
-		return nil, errtag.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
-	}
-	return key.Saved, nil
-}
-
-// readPolicy takes the first policy and the country from a file.
-func (d *clusterDir) readPolicy(path string) (err error) {
-	if d.policy, err = program.ReadStatement(path); err != nil {
-		return err
-	}
-	p, err := registry.ParsePolicy(d.policy, nil)
-	if err != nil {
-		return errtag.Usage(fmt.Errorf("%s: %w", path, err))
-	}
-	d.Country = p.Country
-	return nil
-}
-
-// newPolicy makes an accreditation key, and signs the default policy with it after change has edited that.
-func (d *clusterDir) newPolicy(a *program.Session, country string, change func(*registry.Policy) error) (err error) {
-	if d.Country, err = registry.ParseCountry(country); err != nil {
-		return errtag.Usage(fmt.Errorf("--country: %w", err))
-	}
-	key, err := jws.GenerateKey(jws.Ed25519)
+// addNodes adds directories for more nodes.
+func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error {
+	addition, err := provision.PlanAddition(provisionEnv(a), i.dir, plan, i.extra)
 	if err != nil {
 		return err
 	}
 
-	p := registry.DefaultPolicy(d.Country)
-	p.Accreditation = []jws.Multikey{key.Public().Multikey()}
-	p.Iat = a.Clock()
-	if err := change(&p); err != nil {
+	if err := a.RefusePassphrase(cli.SealAfterwards); err != nil {
 		return err
 	}
-
-	signed, err := p.Sign(key)
-	if err != nil {
-		return errtag.Usage(err)
+	if err := addition.Write(); err != nil {
+		return err
 	}
-	d.policy = []byte(signed.Compact())
-	d.accreditation, err = key.PEM()
-	return err
+	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
 }
 
 // showPlan prints what was written, and the commands to type next. These ask the member with the settings in asked.
-func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string) error {
+func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, asked string) error {
 	type written struct {
 		Name    string `json:"name"`
 		Config  string `json:"config"`
@@ -345,13 +222,13 @@ func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string
 	var starts, joins strings.Builder
 	for _, n := range plan {
 		names = append(names, n.Name)
-		file := d.path(n.Name, nodeFile)
+		file := d.ConfigFile(n.Name)
 		result.Nodes = append(result.Nodes, written{n.Name, file, n.Address, n.HTTP, n.Replica})
 		fmt.Fprintf(&starts, "  dcann serve --config %s\n", file)
 		switch {
 		case n.Replica:
 			fmt.Fprintf(&joins, "  dcann cluster join --config %s --replica %s=%s\n", asked, n.Name, n.Address)
-		case !d.founder(n.Name):
+		case !d.IsFounder(n.Name):
 			fmt.Fprintf(&joins, "  dcann cluster join --config %s %s=%s\n", asked, n.Name, n.Address)
 		}
 	}
@@ -359,7 +236,7 @@ func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string
 	return a.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "Wrote the configuration and keys for country %s to %s. Nodes: %s.\nStart the nodes in any order, and use the same commands to restart them:\n\n%s",
 			d.Country, d.Dir, strings.Join(names, ", "), &starts)
-		if d.waitsForFounding() && d.founder(plan[0].Name) {
+		if d.WaitsForFounding() && d.IsFounder(plan[0].Name) {
 			fmt.Fprintf(w, "\nIf the registry is new, bootstrap it once all voters run. "+
 				"Otherwise run dcann restore before you start them:\n\n"+
 				"  dcann cluster found --config %s\n", asked)
@@ -368,9 +245,9 @@ func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string
 			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)
 		}
 		fmt.Fprintf(w, "\nThen look: dcann cluster status --config %s\n", asked)
-		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.secrets())
-		if d.more[backupKey] != nil {
-			fmt.Fprintf(w, "Keep copies of %s in two safes: if you lose it, you lose the backups.\n", filepath.Join(d.Dir, backupKey))
+		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.Secrets())
+		if file := d.BackupKeyFile(); file != "" {
+			fmt.Fprintf(w, "Keep copies of %s in two safes: if you lose it, you lose the backups.\n", file)
 		}
 	})
 }

@@ -2,9 +2,7 @@ package operatorcmd
 
 import (
 	"io"
-	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,7 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/node/peer"
-	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/node/provision"
 )
 
 // maxCertificateDays is the validity of an authority in days. It is the most that --days accepts.
@@ -71,7 +69,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		if err != nil {
 			return errtag.Usage(err)
 		}
-		d, members, err := openClusterDir(a, dir)
+		d, err := provision.Open(provisionEnv(a), dir)
 		if err != nil {
 			return err
 		}
@@ -80,132 +78,20 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 			return err
 		}
 
+		var done provision.Renewal
 		switch {
 		case add:
-			return addAuthority(a, d, members)
+			done, err = d.AddAuthority()
 		case drop:
-			return dropAuthorities(a, d, members)
+			done, err = d.DropAuthorities()
+		default:
+			done, err = d.Renew(names, time.Duration(days)*24*time.Hour)
 		}
-		return renew(a, d, members, names, time.Duration(days)*24*time.Hour)
+		if err != nil {
+			return err
+		}
+		return a.Show(map[string]any{"files": done.Files, "expires": done.Expires.UTC().Format(time.RFC3339)}, func(io.Writer) {})
 	}
 	cli.Required(c, "dir")
 	return c
-}
-
-func newAuthority(country registry.Country, now time.Time) (*peer.Authority, error) {
-	return peer.NewAuthority("dcann registry of country "+string(country), now)
-}
-
-// renew makes new certificates for the nodes in names, or for all nodes if names is empty. They expire after
-// validity, but not later than the certificate of the authority.
-func renew(a *program.Session, d clusterDir, members []member, names []string, validity time.Duration) error {
-	for _, name := range names {
-		if !slices.ContainsFunc(members, func(n member) bool { return n.Name == name }) {
-			return errtag.Usagef("%s: there is no such node in %s", name, d.Dir)
-		}
-	}
-
-	until := a.Now().Add(validity)
-	if end := d.authority.Expires(); end.Before(until) {
-		until = end
-	}
-
-	var renewed []member
-	for _, n := range members {
-		if len(names) > 0 && !slices.Contains(names, n.Name) {
-			continue
-		}
-		cert, key, err := d.authority.Issue(n.Name, nil, a.Now(), validity)
-		if err != nil {
-			return errtag.Usage(err)
-		}
-		if err := replaceFile(d.path(n.Name, nodeKeyFile), key, 0o600); err != nil {
-			return err
-		}
-		if err := replaceFile(d.path(n.Name, nodeCertFile), cert, 0o644); err != nil {
-			return err
-		}
-		a.Say("%s and %s were renewed, and are valid until %s",
-			d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
-		renewed = append(renewed, n)
-	}
-	return d.showRenewal(a, renewed, until, nodeCertFile, nodeKeyFile)
-}
-
-// showRenewal prints, with -o json, the files that each node's machine needs, and when the newest certificate in them expires.
-func (d clusterDir) showRenewal(a *program.Session, members []member, expires time.Time, names ...string) error {
-	files := map[string][]string{}
-	for _, m := range members {
-		for _, name := range names {
-			files[m.Name] = append(files[m.Name], d.path(m.Name, name))
-		}
-	}
-	return a.Show(map[string]any{"files": files, "expires": expires.UTC().Format(time.RFC3339)}, func(io.Writer) {})
-}
-
-// addAuthority makes a new authority, which issues all later certificates. It writes the certificates before
-// the key: if it is interrupted, the key still belongs to one of the certificates.
-func addAuthority(a *program.Session, d clusterDir, members []member) error {
-	next, err := newAuthority(d.Country, a.Now())
-	if err != nil {
-		return err
-	}
-	cert, key, err := next.PEM()
-	if err != nil {
-		return err
-	}
-
-	if err := d.trust(members, append(cert, d.trusted...)); err != nil {
-		return err
-	}
-	if err := replaceFile(filepath.Join(d.Dir, authorityKeyFile), key, 0o600); err != nil {
-		return err
-	}
-	a.Say("all nodes in %s trust an additional certificate authority, which expires on %s: copy every node's %s to its machine, "+
-		"then renew the certificates",
-		d.Dir, next.Expires().UTC().Format(time.DateOnly), nodeCAFile)
-	return d.showRenewal(a, members, next.Expires(), nodeCAFile)
-}
-
-// dropAuthorities removes all authorities but the newest. It refuses while a node's certificate comes from an
-// older one, because the other nodes would reject that node.
-func dropAuthorities(a *program.Session, d clusterDir, members []member) error {
-	for _, n := range members {
-		path := d.path(n.Name, nodeCertFile)
-		cert, err := os.ReadFile(path)
-		if err != nil {
-			return errtag.Usage(err)
-		}
-		issued, err := d.authority.Issued(cert)
-		if err != nil {
-			return errtag.Usagef("%s: %v", path, err)
-		}
-		if !issued {
-			return errtag.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
-				"renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
-		}
-	}
-
-	cert, _, err := d.authority.PEM()
-	if err != nil {
-		return err
-	}
-	if err := d.trust(members, cert); err != nil {
-		return err
-	}
-	a.Say("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
-	return d.showRenewal(a, members, d.authority.Expires(), nodeCAFile)
-}
-
-// trust writes the certificates of the authorities that all nodes trust.
-func (d clusterDir) trust(members []member, certs []byte) error {
-	if err := replaceFile(filepath.Join(d.Dir, authorityCertFile), certs, 0o644); err != nil {
-		return err
-	}
-	for _, n := range members {
-		if err := replaceFile(d.path(n.Name, nodeCAFile), certs, 0o644); err != nil {
-			return err
-		}
-	}
-	return nil
 }

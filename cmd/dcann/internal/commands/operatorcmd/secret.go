@@ -1,12 +1,10 @@
 package operatorcmd
 
 import (
-	"bytes"
 	"encoding/base64"
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -14,9 +12,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/provision"
 )
 
 // secretName is the Secret that docs/deploy/country/manifests.yaml mounts.
@@ -51,83 +48,18 @@ func runSecret(a *program.Session, dir string) error {
 	if err != nil {
 		return errtag.Usage(err)
 	}
-	paths, err := nodeFilesIn(dir)
+	files, err := provision.SecretFiles(provisionEnv(a), dir)
 	if err != nil {
 		return err
 	}
 
-	s := secret{data: map[string][]byte{}, sources: map[string]string{}}
-	for _, path := range paths {
-		if err := s.addNode(a, path); err != nil {
-			return err
-		}
-	}
-
-	object := map[string]any{"apiVersion": "v1", "kind": "Secret", "metadata": map[string]string{"name": secretName}, "data": s.data}
-	return a.Show(object, s.writeYAML)
+	object := map[string]any{"apiVersion": "v1", "kind": "Secret", "metadata": map[string]string{"name": secretName}, "data": files}
+	return a.Show(object, func(w io.Writer) { writeSecret(w, files) })
 }
 
-// secret has the content and the path of each file, by the name that the file has in a pod.
-type secret struct {
-	data    map[string][]byte
-	sources map[string]string
-}
-
-// addNode adds a node's settings file, and the files that it names.
-func (s secret) addNode(a *program.Session, settings string) error {
-	c, err := nodeconfig.ReadConfig(settings)
-	if err != nil {
-		return err
-	}
-	named, err := nodeconfig.FilesOf(settings)
-	if err != nil {
-		return err
-	}
-
-	identity := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}
-	if _, err := identity.Certificate(); err != nil {
-		return errtag.Usagef("%s: %w", settings, err)
-	}
-
-	for _, path := range append(named, settings) {
-		name := filepath.Base(path)
-		switch {
-		case path == settings:
-			name = c.Name + ".yaml"
-		case path == c.NodeCert:
-			name = c.Name + ".crt"
-		case path == c.NodeKey:
-			name = c.Name + ".key"
-		case filepath.Dir(path) != filepath.Dir(settings):
-			a.Say("WARNING: %s is left out, because it is not beside %s: move it there, or mount it yourself", path, settings)
-			continue
-		}
-
-		if err := s.add(name, path); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s secret) add(name, path string) error {
-	content, err := os.ReadFile(path)
-	if err != nil {
-		return errtag.Usagef("cannot read a file that the settings name: %w", err)
-	}
-	if earlier, found := s.data[name]; found && !bytes.Equal(earlier, content) {
-		return errtag.Usagef("%s and %s differ, but the Secret has only one %s: make them equal, or use another name in the settings",
-			s.sources[name], path, name)
-	}
-
-	s.data[name] = content
-	s.sources[name] = path
-	return nil
-}
-
-func (s secret) writeYAML(w io.Writer) {
+func writeSecret(w io.Writer, files map[string][]byte) {
 	fmt.Fprintf(w, "apiVersion: v1\nkind: Secret\nmetadata:\n  name: %s\ndata:\n", secretName)
-	for _, name := range slices.Sorted(maps.Keys(s.data)) {
-		fmt.Fprintf(w, "  %q: %q\n", name, base64.StdEncoding.EncodeToString(s.data[name]))
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		fmt.Fprintf(w, "  %q: %q\n", name, base64.StdEncoding.EncodeToString(files[name]))
 	}
 }

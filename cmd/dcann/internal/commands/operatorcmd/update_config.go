@@ -1,13 +1,10 @@
 package operatorcmd
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -16,13 +13,11 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/outfile"
-	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/provision"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -95,12 +90,13 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 
 	texts := map[string][]byte{}
 	for _, path := range paths {
-		text, changed, err := withVoters(path, voters, cluster)
+		text, changed, err := provision.WithVoters(provisionEnv(a), path, voters, cluster)
 		if err != nil {
 			return fmt.Errorf("%w; no file was changed", err)
 		}
 		if changed && onReadOnlyMount(path) {
-			return errtag.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
+			return errtag.Usagef("%s is mounted read-only: where it comes from, run %s",
+				path, updateAtSource(provision.PeerList(voters)))
 		}
 		if changed {
 			texts[path] = text
@@ -109,13 +105,13 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 
 	updated := slices.Sorted(maps.Keys(texts))
 	for i, path := range updated {
-		if err := replaceSettings(path, texts[path]); err != nil {
+		if err := provision.ReplaceSettings(path, texts[path]); err != nil {
 			return fmt.Errorf("cannot write %s, after %d of %d files were updated: %w", path, i, len(updated), err)
 		}
 	}
 
-	return a.Show(map[string][]string{"voters": peerTexts(voters), "updated": updated}, func(w io.Writer) {
-		_ = program.PrintLine(w, "voters: %s", peerList(voters))
+	return a.Show(map[string][]string{"voters": provision.PeerTexts(voters), "updated": updated}, func(w io.Writer) {
+		_ = program.PrintLine(w, "voters: %s", provision.PeerList(voters))
 		for _, path := range paths {
 			if texts[path] != nil {
 				_ = program.PrintLine(w, "%s: updated", path)
@@ -172,97 +168,4 @@ func votersOf(o wire.Overview) (voters []peerrpc.Peer, _ error) {
 		}
 	}
 	return voters, nil
-}
-
-// checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a
-// moved voter's old address until it restarts. And a voter that comes back with an empty disk has no vote at first.
-func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
-	for _, member := range members {
-		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })
-		if i < 0 {
-			continue
-		}
-
-		if member.Voter && listed[i].Address != member.Address {
-			return errtag.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
-				"that address; otherwise give the voters with --node", member.Name, listed[i].Address, member.Address)
-		}
-		if !member.Voter && !member.Replica {
-			return registry.Errorf(registry.Unavailable, "it lists node %s, which is a member without a vote: wait until it "+
-				"has joined, or remove it from the cluster", member.Name)
-		}
-	}
-	return nil
-}
-
-// withVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
-func withVoters(path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
-	before, err := nodeconfig.ReadConfig(path)
-	if err != nil {
-		return nil, false, fmt.Errorf("%s: %w", path, err)
-	}
-	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
-		return nil, false, errtag.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
-	}
-	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
-		return nil, false, fmt.Errorf("%s: %w", path, err)
-	}
-	if peerList(before.Nodes) == peerList(voters) {
-		return nil, false, nil
-	}
-
-	// A node that leaves the list may have had its own address only there.
-	var lines []string
-	listed := slices.ContainsFunc(voters, func(p peerrpc.Peer) bool { return p.Name == before.Name })
-	if own := before.OwnAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
-		lines = append(lines, fmt.Sprintf("node-address: %q", own))
-	}
-	lines = append(lines, "node:")
-	for _, voter := range peerTexts(voters) {
-		lines = append(lines, fmt.Sprintf("  - %q", voter))
-	}
-
-	saved, err := os.ReadFile(path)
-	if err != nil {
-		return nil, false, err
-	}
-	text, err = settings.ReplaceSetting(saved, path, "node", lines)
-	if err != nil {
-		return nil, false, err
-	}
-
-	if _, err := nodeconfig.ParseConfig(bytes.NewReader(text), path); err != nil {
-		return nil, false, fmt.Errorf("%s would not be valid with these voters: %w", path, err)
-	}
-	return text, true, nil
-}
-
-// replaceSettings replaces a file, or the target of a link, whole or not at all. It keeps the mode, the owner and the group,
-// because root edits a file that the node's user must read.
-func replaceSettings(path string, text []byte) error {
-	target, err := filepath.EvalSymlinks(path)
-	if err != nil {
-		return err
-	}
-	old, err := os.Stat(target)
-	if err != nil {
-		return err
-	}
-
-	draft, err := outfile.Begin(target)
-	if err != nil {
-		return err
-	}
-	defer draft.Discard()
-	if _, err := draft.Write(text); err != nil {
-		return err
-	}
-
-	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
-		if err := os.Chmod(written, old.Mode().Perm()); err != nil {
-			return outfile.Verdict{}, err
-		}
-		return outfile.Verdict{Existing: outfile.Replace}, owner.Copy(written, old)
-	})
-	return err
 }

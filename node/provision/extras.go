@@ -1,4 +1,4 @@
-package operatorcmd
+package provision
 
 import (
 	"bytes"
@@ -11,12 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/pflag"
-
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
@@ -41,32 +38,26 @@ const extrasHeading = "# Further settings: dcann serve --help explains them."
 var extraFiles = map[string]string{"tls-cert": "tls-cert.pem", "tls-key": "tls-key.pem", "zone-root": "zone-root.json",
 	"witnesses": "witnesses.txt", "ca": "other-ca.pem"}
 
-// extraFlags are the flags from which extras are made.
-type extraFlags struct {
-	cert            [2]string
-	root, witnesses string
-	zone, settings  []string
+// NodeOptions are further settings for the nodes that are written. All are optional. Errors name each like its flag of
+// dcann cluster init. In TLSCert, TLSKey and Settings, {node} stands for each node's name.
+type NodeOptions struct {
+	TLSCert, TLSKey string   // the paths of the certificate for HTTPS and of its key, which are copied
+	Zone            []string // URLs or directories of the root zone
+	ZoneRoot        string   // the path of the zone's trusted root, which is copied
+	Witnesses       string   // the path of a trust file, which is copied with the line of the registry's log
+	Settings        []string // any other settings, as NAME=VALUE
 }
 
-func (e *extraFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&e.cert[0], "tls-cert", "", "PEM certificate for HTTPS, to copy; {node} in the path expands to each node's name")
-	f.StringVar(&e.cert[1], "tls-key", "", "PEM private key for --tls-cert, to copy")
-	f.StringSliceVar(&e.zone, "zone", nil, "`URL`s or directories of the root zone that the nodes follow")
-	f.StringVar(&e.root, "zone-root", "", "with --zone: trusted root file of the zone, to copy")
-	f.StringVar(&e.witnesses, "witnesses", "", "trust file with the witnesses and their quorum, to copy; the new log's line is added")
-	f.StringArrayVar(&e.settings, "set", nil, "`NAME=VALUE`: any other dcann serve setting, written verbatim; {node} expands to each node's name")
-}
-
-// read adds what the flags say to d.extras. d has its checkpoint key, if it is to have one.
-func (e *extraFlags) read(d *clusterDir) (err error) {
-	if (e.cert[0] == "") != (e.cert[1] == "") {
-		return errtag.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
+// apply adds the options to d.extras. d has its checkpoint key, if it is to have one.
+func (d *Cluster) apply(o NodeOptions) (err error) {
+	if (o.TLSCert == "") != (o.TLSKey == "") {
+		return errtag.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", o.TLSCert, o.TLSKey)
 	}
 
 	x := &d.extras
-	x.cert = e.cert
-	if len(e.zone) > 0 {
-		places := slices.Clone(e.zone)
+	x.cert = [2]string{o.TLSCert, o.TLSKey}
+	if len(o.Zone) > 0 {
+		places := slices.Clone(o.Zone)
 		for i, place := range places {
 			if !strings.Contains(place, "://") {
 				places[i], _ = filepath.Abs(place) // --dir was made absolute in the same way
@@ -75,8 +66,8 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 		x.settings["zone"] = strings.Join(places, ",")
 	}
 
-	if e.root != "" {
-		x.files["zone-root"], err = program.ReadText(e.root, federation.MaxRole)
+	if o.ZoneRoot != "" {
+		x.files["zone-root"], err = input.ReadFile(o.ZoneRoot, federation.MaxRole)
 		if err == nil {
 			_, err = federation.NewFollower(federation.Config{Root: x.files["zone-root"]})
 		}
@@ -84,13 +75,13 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 			return errtag.Usagef("--zone-root: %w", err)
 		}
 	}
-	if e.witnesses != "" {
-		if x.files["witnesses"], err = d.readWitnesses(e.witnesses); err != nil {
+	if o.Witnesses != "" {
+		if x.files["witnesses"], err = d.readWitnesses(o.Witnesses); err != nil {
 			return errtag.Usagef("--witnesses: %w", err)
 		}
 	}
 
-	for _, text := range e.settings {
+	for _, text := range o.Settings {
 		name, value, ok := splitSetting(text)
 		if !ok || !settingName.MatchString(name) {
 			return errtag.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
@@ -113,8 +104,8 @@ var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 
 // readWitnesses returns a trust file with the line of the registry's own log. Nobody can know that line before a new
 // registry's key is made.
-func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
-	text, err := program.ReadTrust(path)
+func (d *Cluster) readWitnesses(path string) ([]byte, error) {
+	text, err := input.TrustFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -129,18 +120,18 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
-		err = logsigner.CheckWitnesses(trust, d.LogHost)
+		err = logsigner.CheckWitnesses(trust, d.logHost)
 	}
 	return text, err
 }
 
 // inherit takes the members' shared settings, and a certificate that they share, for a node that is added. The first member
 // that has a setting decides.
-func (x *extras) inherit(a *program.Session, members []member) {
+func (x *extras) inherit(env Env, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}
 	for _, m := range members {
-		values, _ := settings.SettingsIn(m.file) // it was just read
+		values, _ := env.SettingsIn(m.file) // it was just read
 		fields := map[string]setting.Field{}
 		for _, field := range setting.Fields(m.config) {
 			fields[field.Name] = field
@@ -151,7 +142,7 @@ func (x *extras) inherit(a *program.Session, members []member) {
 			switch {
 			case fields[name].Is("own"), name == "listen", name == "ready-file":
 			case isTaken && first.value != values[name]:
-				a.Say("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
+				env.Say("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
 			case isTaken:
 			case fields[name].Is("path"):
 				x.take(m, name, fields[name].Value.String())
@@ -191,7 +182,7 @@ func (x *extras) take(m member, name, path string) {
 }
 
 // of returns the further settings of a node, and the files that they name in its directory.
-func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files map[string][]byte, err error) {
+func (x extras) of(n Node, signs bool) (settings map[string]string, files map[string][]byte, err error) {
 	settings = map[string]string{}
 	files = map[string][]byte{}
 	for name, value := range x.settings {

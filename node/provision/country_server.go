@@ -1,4 +1,4 @@
-package operatorcmd
+package provision
 
 import (
 	"bytes"
@@ -24,10 +24,10 @@ const (
 	backupFlags = settingsDir + "backup.env" // for the timers; earlier releases put the recipient there
 )
 
-// countryServer is one machine of a country. Each runs a node, an auditor and a resolver: clients demand an auditor's
+// Server is one machine of a country. Each runs a node, an auditor and a resolver: clients demand an auditor's
 // cosignature, so a single auditor would take all new proofs down with its machine.
-type countryServer struct {
-	plannedNode
+type Server struct {
+	Node
 	Domain string
 	First  bool // it also runs the zone's keeper, the witness, the gate and the wallet's host
 	Single bool // the country was made without --node, so no host name and no path has the node's name
@@ -35,15 +35,15 @@ type countryServer struct {
 	BackupRecipient string // an age public key
 }
 
-func singleServer(domain string) countryServer {
-	n := plannedNode{Name: "n1", Address: "127.0.0.1:7500", HTTP: "127.0.0.1:7400"}
-	return countryServer{plannedNode: n, Domain: domain, First: true, Single: true}
+func singleServer(domain string) Server {
+	n := Node{Name: "n1", Address: "127.0.0.1:7500", HTTP: "127.0.0.1:7400"}
+	return Server{Node: n, Domain: domain, First: true, Single: true}
 }
 
-// parseServers reads the values of --node: NAME[=ADDRESS[,HTTP]].
-func parseServers(nodes []string, domain string) (servers []countryServer, _ error) {
+// ParseServers reads servers, each as NAME[=ADDRESS[,HTTP]]. Without any, the country has a single trial server.
+func ParseServers(nodes []string, domain string) (servers []Server, _ error) {
 	if len(nodes) == 0 {
-		return []countryServer{singleServer(domain)}, nil
+		return []Server{singleServer(domain)}, nil
 	}
 
 	for i, text := range nodes {
@@ -57,7 +57,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 			text += ",127.0.0.1:7400"
 		}
 
-		n, err := parsePlannedNode(text, false)
+		n, err := parseNode(text, false)
 		if err != nil {
 			return nil, err
 		}
@@ -65,20 +65,20 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 			return nil, errtag.Usagef("--node %s: that name is reserved: choose another, such as n%d", n.Name, i+1)
 		}
 
-		servers = append(servers, countryServer{plannedNode: n, Domain: domain, First: i == 0})
+		servers = append(servers, Server{Node: n, Domain: domain, First: i == 0})
 	}
 	return servers, checkPlan(nodesOf(servers))
 }
 
-func nodesOf(servers []countryServer) (plan []plannedNode) {
+func nodesOf(servers []Server) (plan []Node) {
 	for _, s := range servers {
-		plan = append(plan, s.plannedNode)
+		plan = append(plan, s.Node)
 	}
 	return plan
 }
 
 // findServers returns the servers in a country's directory, without their addresses.
-func findServers(dir string) (servers []countryServer) {
+func findServers(dir string) (servers []Server) {
 	entries, _ := os.ReadDir(dir) // the caller reports the files that it misses
 	has := func(path string) bool {
 		_, err := os.Stat(filepath.Join(dir, path))
@@ -86,7 +86,7 @@ func findServers(dir string) (servers []countryServer) {
 	}
 
 	for _, e := range entries {
-		s := countryServer{plannedNode: plannedNode{Name: e.Name()}}
+		s := Server{Node: Node{Name: e.Name()}}
 		if has(s.path(settingsDir)) {
 			s.First = has(s.path(settingsDir + "zone.env"))
 			servers = append(servers, s)
@@ -94,13 +94,13 @@ func findServers(dir string) (servers []countryServer) {
 	}
 
 	if len(servers) == 0 {
-		return []countryServer{singleServer("")}
+		return []Server{singleServer("")}
 	}
 	return servers
 }
 
 // Host is the public name of the node.
-func (s countryServer) Host() string {
+func (s Server) Host() string {
 	if s.Single {
 		return "registry." + s.Domain
 	}
@@ -108,14 +108,14 @@ func (s countryServer) Host() string {
 }
 
 // Auditor is the name in the auditor's key.
-func (s countryServer) Auditor() string {
+func (s Server) Auditor() string {
 	if s.Single {
 		return "auditor." + s.Domain
 	}
 	return "auditor." + s.Host()
 }
 
-func (s countryServer) auditorURL() string {
+func (s Server) auditorURL() string {
 	if s.Single {
 		return "https://" + s.Auditor()
 	}
@@ -123,7 +123,7 @@ func (s countryServer) auditorURL() string {
 }
 
 // Zone is the setting zone. If its sources fail, a follower asks the zone's registries.
-func (s countryServer) Zone() string {
+func (s Server) Zone() string {
 	public := "https://zone." + s.Domain + "/zone"
 	if s.Single {
 		return "http://127.0.0.1:7412/zone," + public // the first needs no certificate
@@ -132,14 +132,14 @@ func (s countryServer) Zone() string {
 }
 
 // path returns where the country's directory has a file of this server.
-func (s countryServer) path(onServer string) string {
+func (s Server) path(onServer string) string {
 	if s.Single {
 		return onServer
 	}
 	return filepath.Join(s.Name, onServer)
 }
 
-func (s countryServer) archive() string {
+func (s Server) archive() string {
 	if s.Single {
 		return "server.tar"
 	}
@@ -147,7 +147,7 @@ func (s countryServer) archive() string {
 }
 
 // keyUsers returns the services with a key of their own. The packages run each as the user dcann-NAME.
-func (s countryServer) keyUsers() []string {
+func (s Server) keyUsers() []string {
 	if s.First {
 		return []string{"zone", "witness", "audit", "gate"}
 	}
@@ -157,7 +157,7 @@ func (s countryServer) keyUsers() []string {
 func keyOf(service string) string { return settingsDir + service + "-key.pem" }
 
 // settings returns the files of serverSettings that this server has.
-func (s countryServer) settings() ([]txtar.File, error) {
+func (s Server) settings() ([]txtar.File, error) {
 	var text bytes.Buffer
 	err := template.Must(template.New("").Parse(serverSettings)).Execute(&text, s)
 	return txtar.Parse(text.Bytes()).Files, err

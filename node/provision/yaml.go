@@ -1,40 +1,29 @@
-package operatorcmd
+package provision
 
 import (
 	"bytes"
 	"net"
 	"path/filepath"
-	"slices"
 	"text/template"
 
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/peerrpc"
-	"github.com/dcann/dcann/registry"
 )
 
-// layout is what all nodes of a cluster directory have in common.
-type layout struct {
-	Dir      string // absolute
-	Country  registry.Country
-	Founders []peerrpc.Peer
-	LogHost  string // empty if the nodes have no checkpoint key
-}
-
 // path returns the absolute path of a node's file.
-func (l layout) path(name, file string) string { return filepath.Join(l.Dir, name, file) }
+func (d *Cluster) path(name, file string) string { return filepath.Join(d.Dir, name, file) }
 
 // signs reports whether a node gets the checkpoint key. A replica never leads, so it needs none.
-func (l layout) signs(n plannedNode) bool { return l.LogHost != "" && !n.Replica }
+func (d *Cluster) signs(n Node) bool { return d.logHost != "" && !n.Replica }
 
 // isTrial reports whether a node is for trying things out: its country is a test country, and no other machine reaches it.
-func (l layout) isTrial(n plannedNode) bool {
+func (d *Cluster) isTrial(n Node) bool {
 	for _, address := range []string{n.Address, n.HTTP} {
 		host, _, _ := net.SplitHostPort(address)
 		if host != "localhost" && !net.ParseIP(host).IsLoopback() {
 			return false
 		}
 	}
-	return l.Country.UserAssigned()
+	return d.Country.UserAssigned()
 }
 
 // nodeYAML is the template of a node's configuration. An operator with a certificate authority of their own
@@ -103,13 +92,12 @@ replica: true
 `))
 
 // yaml returns the node.yaml of n.
-func (l layout) yaml(n plannedNode) ([]byte, error) {
+func (d *Cluster) yaml(n Node) ([]byte, error) {
 	var text bytes.Buffer
 	err := nodeYAML.Execute(&text, map[string]any{
-		"Node": n, "Country": l.Country, "Founders": l.Founders, "Trial": l.isTrial(n),
-		"Signs": l.signs(n), "CheckpointKey": node.CheckpointKeyFile, "LogHost": l.LogHost,
-		"Founder": slices.ContainsFunc(l.Founders, func(p peerrpc.Peer) bool { return p.Name == n.Name }),
-		"File":    nodeFile, "Data": nodeDataDir, "Policy": nodePolicyFile, "Cert": nodeCertFile, "Key": nodeKeyFile, "CA": nodeCAFile,
+		"Node": n, "Country": d.Country, "Founders": d.founders, "Founder": d.IsFounder(n.Name), "Trial": d.isTrial(n),
+		"Signs": d.signs(n), "CheckpointKey": node.CheckpointKeyFile, "LogHost": d.logHost,
+		"File": nodeFile, "Data": nodeDataDir, "Policy": nodePolicyFile, "Cert": nodeCertFile, "Key": nodeKeyFile, "CA": nodeCAFile,
 	})
 	return text.Bytes(), err
 }

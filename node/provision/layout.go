@@ -1,4 +1,4 @@
-package operatorcmd
+package provision
 
 import (
 	"fmt"
@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/node/peerrpc"
 )
 
 // The files of a cluster directory, D, and of a node's directory in it, D/NAME.
@@ -25,8 +24,8 @@ const (
 	trustFile         = "trust.txt"
 )
 
-// plannedNode is a node whose files dcann cluster init writes.
-type plannedNode struct {
+// Node is a node whose files dcann cluster init writes.
+type Node struct {
 	Name    string
 	Address string // host:port for the other nodes
 	Listen  string // where it listens for them; empty: at Address
@@ -38,30 +37,54 @@ type plannedNode struct {
 // certificate.
 var nodeName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
-// parsePlannedNode reads NAME=ADDRESS,HTTP.
-func parsePlannedNode(text string, replica bool) (plannedNode, error) {
+// ParsePlan reads voters and read replicas, each as NAME=ADDRESS,HTTP, and checks that they do not collide.
+func ParsePlan(nodes, replicas []string) ([]Node, error) {
+	var plan []Node
+	for i, text := range append(nodes[:len(nodes):len(nodes)], replicas...) {
+		n, err := parseNode(text, i >= len(nodes))
+		if err != nil {
+			return nil, err
+		}
+		plan = append(plan, n)
+	}
+	return plan, checkPlan(plan)
+}
+
+// founders returns the founding members of a plan. Replicas join later.
+func founders(plan []Node) []peerrpc.Peer {
+	var list []peerrpc.Peer
+	for _, n := range plan {
+		if !n.Replica {
+			list = append(list, peerrpc.Peer{Name: n.Name, Address: n.Address})
+		}
+	}
+	return list
+}
+
+// parseNode reads NAME=ADDRESS,HTTP.
+func parseNode(text string, replica bool) (Node, error) {
 	name, addresses, _ := strings.Cut(text, "=")
 	address, http, ok := strings.Cut(addresses, ",")
 	if !ok {
-		return plannedNode{}, errtag.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, "+
+		return Node{}, errtag.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, "+
 			"the address for other nodes and the public address, such as n1=10.0.0.1:7500,10.0.0.1:7400", text)
 	}
 	if !nodeName.MatchString(name) {
-		return plannedNode{}, errtag.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
+		return Node{}, errtag.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
 	}
 
-	if err := nodeconfig.CheckAddress(address); err != nil {
-		return plannedNode{}, errtag.Usage(fmt.Errorf("node %s: %w", name, err))
+	if err := peerrpc.CheckAddress(address); err != nil {
+		return Node{}, errtag.Usage(fmt.Errorf("node %s: %w", name, err))
 	}
 	_, port, err := net.SplitHostPort(http)
 	if err != nil {
-		return plannedNode{}, errtag.Usagef("node %s: HTTP address %q: expected HOST:PORT, such as 10.0.0.1:7400", name, http)
+		return Node{}, errtag.Usagef("node %s: HTTP address %q: expected HOST:PORT, such as 10.0.0.1:7400", name, http)
 	}
 	if _, err := net.LookupPort("tcp", port); err != nil {
-		return plannedNode{}, errtag.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
+		return Node{}, errtag.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
 	}
 
-	n := plannedNode{Name: name, Address: address, HTTP: http, Replica: replica}
+	n := Node{Name: name, Address: address, HTTP: http, Replica: replica}
 
 	// On the machine itself, its name may lead to loopback or to a router's address.
 	host, peerPort, _ := net.SplitHostPort(address)
@@ -78,18 +101,18 @@ func isLoopback(address string) bool {
 }
 
 // warnOfLoopback warns of a plan in which only some nodes have a loopback address. That works only on one machine.
-func warnOfLoopback(a *program.Session, plan []plannedNode) {
-	local := slices.IndexFunc(plan, func(n plannedNode) bool { return isLoopback(n.Address) })
-	remote := slices.IndexFunc(plan, func(n plannedNode) bool { return !isLoopback(n.Address) })
+func warnOfLoopback(env Env, plan []Node) {
+	local := slices.IndexFunc(plan, func(n Node) bool { return isLoopback(n.Address) })
+	remote := slices.IndexFunc(plan, func(n Node) bool { return !isLoopback(n.Address) })
 	if local >= 0 && remote >= 0 {
-		a.Say("WARNING: node %s is at the loopback address %s, which node %s cannot reach from another machine",
+		env.Say("WARNING: node %s is at the loopback address %s, which node %s cannot reach from another machine",
 			plan[local].Name, plan[local].Address, plan[remote].Name)
 	}
 }
 
 // checkPlan refuses a plan in which a name or an address occurs twice. The check of one node's configuration
 // cannot notice that two nodes share them.
-func checkPlan(nodes []plannedNode) error {
+func checkPlan(nodes []Node) error {
 	names := map[string]bool{}
 	addresses := map[string]string{}
 	for _, n := range nodes {
@@ -115,7 +138,7 @@ func checkPlan(nodes []plannedNode) error {
 
 // place returns a text that is the same for addresses that collide. Each machine has a 0.0.0.0 and a loopback address
 // of its own, and the address for the other nodes tells the machine.
-func (n plannedNode) place(address string) string {
+func (n Node) place(address string) string {
 	local := func(address string) bool {
 		host, _, _ := net.SplitHostPort(address)
 		return isLoopback(address) || host == "" || net.ParseIP(host).IsUnspecified()

@@ -1,4 +1,4 @@
-package operatorcmd
+package provision
 
 // This file keeps dcann cluster init --add from copying retired keys. A removed node's directory often stays in the cluster
 // directory, and misses later key rotations.
@@ -7,24 +7,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/keyring"
 )
 
 // listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all
 // members count.
-func (d clusterDir) listedVoters(members []member) []member {
-	listed := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return !d.founder(m.Name) })
+func (d *Cluster) listedVoters() []member {
+	listed := slices.DeleteFunc(slices.Clone(d.members), func(m member) bool { return !d.IsFounder(m.Name) })
 	if len(listed) == 0 {
-		return members
+		return d.members
 	}
 	return listed
 }
 
 // inheritedKeys returns the names of the settings with keys that the added nodes copy from the members.
-func (d clusterDir) inheritedKeys(added []plannedNode, flags extraFlags) (settings []string) {
+func (d *Cluster) inheritedKeys(added []Node, options NodeOptions) (settings []string) {
 	if slices.ContainsFunc(added, d.signs) {
 		settings = append(settings, "checkpoint-key")
 	}
@@ -32,7 +30,7 @@ func (d clusterDir) inheritedKeys(added []plannedNode, flags extraFlags) (settin
 		settings = append(settings, "backup-recipients")
 	}
 
-	for _, setting := range flags.settings {
+	for _, setting := range options.Settings {
 		given, _, _ := splitSetting(setting)
 		settings = slices.DeleteFunc(settings, func(name string) bool { return name == given })
 	}
@@ -41,23 +39,23 @@ func (d clusterDir) inheritedKeys(added []plannedNode, flags extraFlags) (settin
 
 // checkInheritedKeys refuses voters that have different keys in these settings. Another member's key gets a warning, since the
 // list of voters may be outdated.
-func checkInheritedKeys(a *program.Session, voters, members []member, settings []string) error {
+func checkInheritedKeys(env Env, voters, members []member, settings []string) error {
 	for _, setting := range settings {
-		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(setting) != "" })
+		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(env, setting) != "" })
 		if i < 0 {
 			continue
 		}
 		source := voters[i]
 
 		for _, m := range members {
-			if keys := m.publicKeys(setting); keys == "" || keys == source.publicKeys(setting) {
+			if keys := m.publicKeys(env, setting); keys == "" || keys == source.publicKeys(env, setting) {
 				continue
 			}
 			if slices.ContainsFunc(voters, func(voter member) bool { return voter.Name == m.Name }) {
 				return errtag.Usagef("%s and %s differ in %s, so one may have a retired key: "+
 					"correct the outdated copy, or delete its directory if that node was removed", source.file, m.file, setting)
 			}
-			a.Say("WARNING: %s is copied from %s. It differs in %s, which is ignored because the setting node does not list %s",
+			env.Say("WARNING: %s is copied from %s. It differs in %s, which is ignored because the setting node does not list %s",
 				setting, source.file, m.file, m.Name)
 		}
 	}
@@ -65,7 +63,7 @@ func checkInheritedKeys(a *program.Session, voters, members []member, settings [
 }
 
 // publicKeys returns the keys of the setting checkpoint-key or backup-recipients in a comparable form, or "" if they are unknown.
-func (m member) publicKeys(setting string) string {
+func (m member) publicKeys(env Env, setting string) string {
 	if setting == "checkpoint-key" {
 		key, err := keyring.PeekKey(m.config.CheckpointKey)
 		if err != nil {
@@ -74,7 +72,7 @@ func (m member) publicKeys(setting string) string {
 		return string(key.Public.Multikey())
 	}
 
-	values, _ := settings.SettingsIn(m.file) // it was just read
+	values, _ := env.SettingsIn(m.file) // it was just read
 	recipients := strings.Fields(strings.ReplaceAll(values[setting], ",", " "))
 	slices.Sort(recipients)
 	return strings.Join(recipients, " ")

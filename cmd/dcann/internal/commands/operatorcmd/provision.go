@@ -1,0 +1,22 @@
+package operatorcmd
+
+import (
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/node/provision"
+)
+
+// provisionEnv makes package provision read a node's settings as dcann serve does.
+func provisionEnv(s *program.Session) provision.Env {
+	return provision.Env{
+		Now:            s.Now,
+		Say:            s.Say,
+		Keys:           s.Keyring(),
+		ReadConfig:     nodeconfig.ReadConfig,
+		ParseConfig:    nodeconfig.ParseConfig,
+		SettingsIn:     settings.SettingsIn,
+		FilesOf:        nodeconfig.FilesOf,
+		ReplaceSetting: settings.ReplaceSetting,
+	}
+}

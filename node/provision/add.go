@@ -1,0 +1,79 @@
+package provision
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/dcann/dcann/internal/errtag"
+)
+
+// Addition is a checked plan to add nodes to a cluster directory.
+type Addition struct {
+	Cluster *Cluster
+
+	added  []Node
+	voters []member // the added nodes inherit their settings
+}
+
+// PlanAddition reads a cluster directory, and checks that these nodes fit into it. It writes nothing. dir must be absolute.
+func PlanAddition(env Env, dir string, added []Node, options NodeOptions) (*Addition, error) {
+	d, err := Open(env, dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.agree(); err != nil {
+		return nil, err
+	}
+	voters := d.listedVoters()
+	if err := d.takeCheckpointKey(voters); err != nil {
+		return nil, err
+	}
+	d.extras.inherit(env, voters)
+	if err := d.apply(options); err != nil {
+		return nil, err
+	}
+	if err := checkInheritedKeys(env, voters, d.members, d.inheritedKeys(added, options)); err != nil {
+		return nil, err
+	}
+
+	for _, m := range d.members {
+		d.plan = append(d.plan, m.Node)
+	}
+	d.plan = append(d.plan, added...)
+	if err := checkPlan(d.plan); err != nil {
+		return nil, err
+	}
+	return &Addition{Cluster: d, added: added, voters: voters}, nil
+}
+
+// VoterConfigFile returns the settings file of a voter, which can let the new nodes join.
+func (a *Addition) VoterConfigFile() string { return a.voters[0].file }
+
+// Write creates the directories of the new nodes.
+func (a *Addition) Write() (err error) {
+	d := a.Cluster
+	warnOfLoopback(d.env, d.plan)
+
+	all := map[string]map[string][]byte{}
+	for _, n := range a.added {
+		if _, err := os.Lstat(filepath.Join(d.Dir, n.Name)); err == nil {
+			return errtag.Usagef("%s exists: choose another name", filepath.Join(d.Dir, n.Name))
+		}
+		if all[n.Name], err = d.filesOf(n, d.env.Now()); err != nil {
+			return err
+		}
+	}
+
+	for name, files := range all {
+		if err := writeTree(filepath.Join(d.Dir, name), files); err != nil {
+			return err
+		}
+	}
+
+	_, set := d.extras.settings["tls-cert"]
+	hasCertificate := set || d.extras.cert[0] != "" || d.extras.files["tls-cert"] != nil
+	if a.voters[0].config.TLSCert != "" && !hasCertificate {
+		d.env.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
+	}
+	return nil
+}

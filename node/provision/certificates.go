@@ -1,0 +1,29 @@
+package provision
+
+import (
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Certificates returns the certificate of each node in a cluster directory, by the node's name. It needs no authority's key.
+func Certificates(env Env, dir string) (map[string]wire.NodeCertificate, error) {
+	paths, err := nodeFilesIn(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	stored := map[string]wire.NodeCertificate{}
+	for _, path := range paths {
+		c, err := env.ReadConfig(path)
+		if err != nil {
+			return nil, err
+		}
+		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.Certificate()
+		if err != nil {
+			return nil, errtag.Usage(err)
+		}
+		stored[c.Name] = wire.NodeCertificate(certificate)
+	}
+	return stored, nil
+}

@@ -1,0 +1,177 @@
+package provision
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Cluster is a cluster directory, as dcann cluster init writes it.
+type Cluster struct {
+	Dir     string // absolute
+	Country registry.Country
+
+	env      Env
+	founders []peerrpc.Peer
+	logHost  string   // empty if the nodes have no checkpoint key
+	plan     []Node   // all nodes, once the directory is written
+	members  []member // the nodes that Open has found
+
+	policy        []byte // signed, ends with a line feed
+	accreditation []byte // PEM; nil if the policy was signed elsewhere
+	checkpointKey []byte // the content of its key file
+	authority     *peer.Authority
+	trusted       []byte // PEM: the certificates of all authorities that the nodes trust
+	extras        extras
+	more          map[string][]byte // further files, by their paths in the directory
+}
+
+func newCluster(env Env, dir string) *Cluster {
+	return &Cluster{Dir: dir, env: env, extras: extras{settings: map[string]string{}, files: map[string][]byte{}},
+		more: map[string][]byte{}}
+}
+
+// ConfigFile returns the absolute path of a node's settings file.
+func (d *Cluster) ConfigFile(name string) string { return d.path(name, nodeFile) }
+
+// logKey returns the key of the registry's first log, as trust files write it.
+func (d *Cluster) logKey() (string, error) {
+	if d.logHost == "" {
+		return "", errors.New("the registry signs no log, so it cannot prove its answers: set --log-host to your host name")
+	}
+	key, err := keyfile.Parse(d.checkpointKey)
+	if err != nil {
+		return "", err
+	}
+	return proof.VerifierKey(proof.Origin(d.logHost, d.Country, 0), key.Public)
+}
+
+// publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
+func (d *Cluster) publishedTrust() []byte {
+	if policy, set := d.extras.settings["policy"]; set && policy == "" {
+		return nil // it will be restored from a backup, and so its origin is not known yet
+	}
+	key, err := d.logKey()
+	if text := d.extras.files["witnesses"]; err != nil || text != nil {
+		return outbound.Strip(text)
+	}
+	text, _ := proof.TrustOnly(key) // the key is well formed
+	return text
+}
+
+// IsFounder reports whether the setting node lists this name. Any other node has to join.
+func (d *Cluster) IsFounder(name string) bool {
+	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == name })
+}
+
+// Secrets names the files that must never be copied to a node.
+func (d *Cluster) Secrets() string {
+	names := authorityKeyFile
+	if d.accreditation != nil {
+		names = node.AccreditationFile + " and " + names
+	}
+	if d.more[backupKey] != nil {
+		names = backupKey + ", " + names
+	}
+	return names
+}
+
+// BackupKeyFile returns the path of the key that decrypts the backups, or "" if no such key was made.
+func (d *Cluster) BackupKeyFile() string {
+	if d.more[backupKey] == nil {
+		return ""
+	}
+	return filepath.Join(d.Dir, backupKey)
+}
+
+// WaitsForFounding reports whether empty nodes wait for dcann cluster found.
+func (d *Cluster) WaitsForFounding() bool {
+	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
+}
+
+// Write creates the whole directory of NewCluster or NewCountry, or nothing.
+func (d *Cluster) Write() error {
+	switch held, err := os.ReadDir(d.Dir); {
+	case err == nil && len(held) > 0:
+		return errtag.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
+			"use --add", d.Dir, held[0].Name())
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return errtag.Usage(err)
+	}
+
+	_, key, err := d.authority.PEM()
+	if err != nil {
+		return err
+	}
+	files := map[string][]byte{authorityCertFile: d.trusted, authorityKeyFile: key}
+	maps.Copy(files, d.more)
+	if d.accreditation != nil {
+		files[node.AccreditationFile] = d.accreditation
+	}
+	if text := d.publishedTrust(); text != nil {
+		files[trustFile] = text
+	}
+
+	now := d.env.Now()
+	for _, n := range d.plan {
+		of, err := d.filesOf(n, now)
+		if err != nil {
+			return err
+		}
+		for name, content := range of {
+			files[filepath.Join(n.Name, name)] = content
+		}
+	}
+	return writeTree(d.Dir, files)
+}
+
+// filesOf returns the files of one node's directory.
+func (d *Cluster) filesOf(n Node, now time.Time) (map[string][]byte, error) {
+	text, err := d.yaml(n)
+	if err != nil {
+		return nil, err
+	}
+	settings, all, err := d.extras.of(n, d.signs(n))
+	if err != nil {
+		return nil, err
+	}
+	text = withSettings(text, settings)
+	if err := d.checkYAML(n, text); err != nil {
+		return nil, err
+	}
+
+	// The certificate names the node but no address, so it stays valid when the node moves.
+	cert, key, err := d.authority.Issue(n.Name, nil, now, peer.AuthorityValidity)
+	if err != nil {
+		return nil, err
+	}
+
+	maps.Copy(all, map[string][]byte{nodeFile: text, nodeCertFile: cert, nodeKeyFile: key, nodeCAFile: d.trusted, nodePolicyFile: d.policy})
+	if d.signs(n) {
+		all[node.CheckpointKeyFile] = d.checkpointKey
+	}
+	return all, nil
+}
+
+// checkYAML reads a configuration as dcann serve will, to report its mistakes now.
+func (d *Cluster) checkYAML(n Node, text []byte) error {
+	if _, err := d.env.ParseConfig(bytes.NewReader(text), d.path(n.Name, nodeFile)); err != nil {
+		return fmt.Errorf("node %s: %w", n.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package provision
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// ProposalFile is the name of the zone's first proposal in a country's directory.
+const ProposalFile = "proposal.json"
+
+// The keys that a country's directory has beside those of a cluster directory and of its servers.
+const (
+	providerKey = "provider-key.pem"
+	backupKey   = "backup-key.txt"
+)
+
+// CountryOptions describe the first country of a network. Errors name each option like its flag of dcann country init.
+type CountryOptions struct {
+	Dir               string // absolute
+	Code              registry.Country
+	Domain            string // the parent of the servers' names
+	Operator, Contact string
+	Members           []string // of the zone's board, each as NAME=KEY
+	Servers           []Server // from ParseServers
+	CheckpointKey     string   // the name of a key, as a keyring finds it; empty for a new key
+	ManualFounding    bool     // a test country's empty nodes wait too
+}
+
+// NewCountry makes the keys and the settings of all servers of a country, and the first proposal of its zone. It writes nothing.
+func NewCountry(env Env, o CountryOptions) (*Cluster, *board.Proposal, error) {
+	d := planCluster(env, o.Dir, nodesOf(o.Servers), "registry."+o.Domain)
+	entry := federation.Country{Code: o.Code, Operator: o.Operator, Contact: o.Contact}
+	err := d.found(string(o.Code), "", o.CheckpointKey, func(p *registry.Policy) error {
+		entry.Accreditation = p.Accreditation
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	log, err := d.logKey()
+	if err != nil {
+		return nil, nil, err
+	}
+	entry.Logs = []federation.Log{{Key: log}}
+
+	recipient, err := d.addBackupKey()
+	if err != nil {
+		return nil, nil, err
+	}
+	keys, err := o.addServers(d, recipient)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	p, err := o.propose(env, entry, keys)
+	if err != nil {
+		return nil, nil, errtag.Usage(err)
+	}
+	if d.more[ProposalFile], err = p.JSON(); err != nil {
+		return nil, nil, err
+	}
+	return d, p, nil
+}
+
+// addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
+func (o CountryOptions) addServers(d *Cluster, backupRecipient string) (map[string]jws.PrivateKey, error) {
+	d.extras.settings = map[string]string{
+		"contact":           o.Contact,
+		"data":              "/var/lib/dcann",
+		"trusted-proxies":   "127.0.0.1",
+		"zone":              o.Servers[0].Zone(),
+		"zone-root":         extraFiles["zone-root"],
+		"shutdown-delay":    "5s",
+		"backup-dir":        "/var/backups/dcann",
+		"backup-recipients": backupRecipient,
+	}
+	if o.ManualFounding {
+		d.extras.settings["manual-founding"] = "true"
+	}
+
+	paths := []string{providerKey}
+	keys := map[string]jws.PrivateKey{}
+	for _, server := range o.Servers {
+		server.BackupRecipient = backupRecipient
+		files, err := server.settings()
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			d.more[server.path(f.Name)] = f.Data
+		}
+		for _, service := range server.keyUsers() {
+			paths = append(paths, server.path(keyOf(service)))
+		}
+	}
+
+	for _, path := range paths {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err != nil {
+			return nil, err
+		}
+		keys[path] = key
+		if d.more[path], err = key.PEM(); err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// propose returns the first proposal of a zone with this country, its witness and its auditors.
+func (o CountryOptions) propose(env Env, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
+	p := board.Propose(nil, env.Now())
+	first := o.Servers[0]
+
+	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(o.Members)/2 + 1,
+		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
+	for _, member := range o.Members {
+		name, key, _ := strings.Cut(member, "=")
+		if p.Board.Members[name], _, err = env.Keys.PublicKey(key); err != nil {
+			return nil, fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
+		}
+	}
+	if len(p.Board.Members) < max(3, len(o.Members)) {
+		return nil, fmt.Errorf("--member names %d different members: expected at least three, with no name repeated, "+
+			"so that the board can still sign if one key is lost", len(p.Board.Members))
+	}
+
+	for _, server := range o.Servers {
+		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])
+		if err != nil {
+			return nil, err
+		}
+		p.Countries.Auditors = append(p.Countries.Auditors, auditor)
+		entry.Endpoints = append(entry.Endpoints, "https://"+server.Host())
+	}
+	if entry.Cosigner, err = cosigner("witness."+o.Domain, "https://witness."+o.Domain, keys[first.path(keyOf("witness"))]); err != nil {
+		return nil, err
+	}
+
+	p.Countries.Test = entry.Code.UserAssigned()
+	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: max(1, board.AuditorMajority(len(o.Servers)))}
+	p.SetCountry(entry, federation.Period{Since: env.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
+	return p, p.Check(nil, env.Now())
+}
+
+func cosigner(name, url string, key jws.PrivateKey) (federation.Cosigner, error) {
+	c, err := witness.NewCosigner(name, key)
+	if err != nil {
+		return federation.Cosigner{}, err
+	}
+	return federation.Cosigner{Key: c.Key(), URL: url}, nil
+}

@@ -1,0 +1,98 @@
+package provision
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node"
+)
+
+// writeTree creates a directory with these files, named by their paths in it. Secret files get mode 0600, the
+// others what the umask allows. The tree is written beside dir and renamed when it is on disk. After a crash
+// it is complete or absent.
+func writeTree(dir string, tree map[string][]byte) (err error) {
+	parent := filepath.Dir(dir)
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return errtag.Usage(err)
+	}
+	tmp, err := os.MkdirTemp(parent, "."+filepath.Base(dir)+".new-*")
+	if err != nil {
+		return errtag.Usage(err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.RemoveAll(tmp))
+		}
+	}()
+
+	for name, content := range tree {
+		path := filepath.Join(tmp, name)
+		if err := vfsutil.MakeDir(vfs.Default, filepath.Dir(path)); err != nil {
+			return err
+		}
+		mode := fs.FileMode(0o644)
+		if strings.HasSuffix(name, "key.pem") || name == node.AccreditationFile || name == backupKey {
+			mode = 0o600
+		}
+		if err := writeNew(path, content, mode); err != nil {
+			return err
+		}
+	}
+
+	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // dir may exist if it is empty
+		return err
+	}
+	return durable.Rename(tmp, dir)
+}
+
+// replaceFile writes a file, completely or not at all. If it replaces one, the new file gets that file's owner and group,
+// and stays readable by the group if that was so: root renews the files that a node's user reads.
+func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
+	tmp, err := os.MkdirTemp(filepath.Dir(path), "."+filepath.Base(path)+".new-*")
+	if err != nil {
+		return errtag.Usage(err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
+
+	written := filepath.Join(tmp, filepath.Base(path))
+	if err := writeNew(written, content, mode); err != nil {
+		return err
+	}
+	if old, err := os.Stat(path); err == nil {
+		if err := keepAccess(written, old, mode); err != nil {
+			return fmt.Errorf("cannot give the new %s to the owner of the old one: %w: run this as that user, or as root", path, err)
+		}
+	}
+	return durable.Rename(written, path)
+}
+
+// keepAccess lets the readers of the file old read path. Other users get no more than mode gives them.
+func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
+	const groupRead = 0o040
+	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {
+		return err
+	}
+	return owner.Copy(path, old)
+}
+
+// writeNew writes a new file. It refuses to replace an existing one.
+func writeNew(path string, content []byte, mode fs.FileMode) error {
+	err := durable.Create(path, content, mode)
+	if errors.Is(err, fs.ErrExist) {
+		return errtag.Usagef("%s exists: choose a new file name", path)
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return errtag.Usage(err)
+	}
+	return err
+}

@@ -1,0 +1,190 @@
+package provision
+
+import (
+	"fmt"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyring"
+	"github.com/dcann/dcann/node/logsigner"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// ClusterOptions describe a new registry. Errors name each option like its flag of dcann cluster init.
+type ClusterOptions struct {
+	NodeOptions
+
+	Dir  string // absolute
+	Plan []Node // from ParsePlan
+
+	// PolicyFile has the signed first policy. Without it, a new accreditation key signs the default policy of Country, after
+	// ChangePolicy has edited that.
+	PolicyFile   string
+	Country      string
+	ChangePolicy func(*registry.Policy) error
+
+	CheckpointKey string // the name of a key, as a keyring finds it; empty for a new key
+	LogHost       string
+	LogHostChosen bool // LogHost is not a default; a real country needs that
+}
+
+// NewCluster makes the keys and the settings of a new registry. It writes nothing.
+func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
+	if err := logsigner.CheckHost(o.LogHost); err != nil {
+		return nil, errtag.Usage(err)
+	}
+	d := planCluster(env, o.Dir, o.Plan, o.LogHost)
+	if n := len(d.founders); n%2 == 0 {
+		env.Say("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
+			n, n/2-1, n-1)
+	}
+
+	if err := d.found(o.Country, o.PolicyFile, o.CheckpointKey, o.ChangePolicy); err != nil {
+		return nil, err
+	}
+
+	isReal := !d.Country.UserAssigned()
+	if isReal && !o.LogHostChosen { // clients pin the log's name for good, so it must not be the default
+		return nil, errtag.Usagef("country %s needs --log-host, under which the registry signs its log: give a host name that you "+
+			"will keep, such as registry.example", d.Country)
+	}
+
+	if err := d.apply(o.NodeOptions); err != nil {
+		return nil, err
+	}
+	if isReal {
+		if err := d.addProductionDefaults(o.PolicyFile != ""); err != nil {
+			return nil, err
+		}
+	}
+	return d, nil
+}
+
+// planCluster returns a cluster of these nodes that has no keys yet. It warns of nodes that cannot reach each other.
+func planCluster(env Env, dir string, plan []Node, logHost string) *Cluster {
+	warnOfLoopback(env, plan)
+
+	d := newCluster(env, dir)
+	d.plan = plan
+	d.founders = founders(plan)
+	d.logHost = logHost
+	return d
+}
+
+// ErrAutomaticFounding refuses a real country whose empty nodes would found a registry by themselves.
+var ErrAutomaticFounding = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
+
+// addProductionDefaults adds the settings that a real country needs, unless --set has given them.
+func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
+	settings := d.extras.settings
+	if settings["manual-founding"] == "false" {
+		return ErrAutomaticFounding
+	}
+
+	if _, set := settings["backup-recipients"]; set {
+		return nil
+	}
+	if signedElsewhere { // the registry may exist already, and a second key would be in no safe
+		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
+			"which age-keygen -y backup-key.txt prints")
+	}
+	settings["backup-recipients"], err = d.addBackupKey()
+	return err
+}
+
+// found creates the keys and the first policy of a new cluster directory. The policy is that of
+// policyFile if there is one. Otherwise change edits the default policy, and a new
+// accreditation key signs it.
+func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
+	if policyFile != "" {
+		err = d.readPolicy(policyFile)
+	} else {
+		err = d.newPolicy(country, change)
+	}
+	if err != nil {
+		return err
+	}
+	d.policy = append(d.policy, '\n')
+
+	if d.checkpointKey, err = firstCheckpointKey(d.env, checkpointKey); err != nil {
+		return err
+	}
+
+	if d.authority, err = newAuthority(d.Country, d.env.Now()); err != nil {
+		return err
+	}
+	d.trusted, _, err = d.authority.PEM()
+	return err
+}
+
+// firstCheckpointKey returns the content of the named key file or, if name is empty, of a new one.
+func firstCheckpointKey(env Env, name string) ([]byte, error) {
+	if name == "" {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err != nil {
+			return nil, err
+		}
+		return key.PEM()
+	}
+
+	file, _ := env.Keys.KeyPath(name)
+	key, err := keyring.PeekKey(file)
+	switch {
+	case err != nil:
+		return nil, errtag.Usagef("--checkpoint-key: %w", err)
+	case key.Sealed:
+		return nil, errtag.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
+	case key.Private == nil:
+		return nil, errtag.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
+	case key.Public.Algorithm() != jws.Ed25519:
+		return nil, errtag.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
+	}
+	return key.Saved, nil
+}
+
+// readPolicy takes the first policy and the country from a file.
+func (d *Cluster) readPolicy(path string) (err error) {
+	if d.policy, err = input.Statement(path); err != nil {
+		return errtag.Usage(err)
+	}
+	p, err := registry.ParsePolicy(d.policy, nil)
+	if err != nil {
+		return errtag.Usage(fmt.Errorf("%s: %w", path, err))
+	}
+	d.Country = p.Country
+	return nil
+}
+
+// newPolicy makes an accreditation key, and signs the default policy with it after change has edited that.
+func (d *Cluster) newPolicy(country string, change func(*registry.Policy) error) (err error) {
+	if d.Country, err = registry.ParseCountry(country); err != nil {
+		return errtag.Usage(fmt.Errorf("--country: %w", err))
+	}
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return err
+	}
+
+	p := registry.DefaultPolicy(d.Country)
+	p.Accreditation = []jws.Multikey{key.Public().Multikey()}
+	p.Iat = d.env.Now().Unix()
+	if err := change(&p); err != nil {
+		return err
+	}
+
+	signed, err := p.Sign(key)
+	if err != nil {
+		return errtag.Usage(err)
+	}
+	d.policy = []byte(signed.Compact())
+	d.accreditation, err = key.PEM()
+	return err
+}
+
+// addBackupKey adds an age identity to d, and returns its public key.
+func (d *Cluster) addBackupKey() (recipient string, err error) {
+	d.more[backupKey], recipient, err = backups.NewKey()
+	return recipient, err
+}

@@ -1,0 +1,136 @@
+package provision
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry"
+)
+
+// Renewal is the result of a change to the certificates in a directory that Open has read.
+type Renewal struct {
+	Files   map[string][]string // the paths of the files that each node's machine needs, by the node's name
+	Expires time.Time           // of the newest certificate in them
+}
+
+func newAuthority(country registry.Country, now time.Time) (*peer.Authority, error) {
+	return peer.NewAuthority("dcann registry of country "+string(country), now)
+}
+
+// Renew makes new certificates for the nodes in names, or for all nodes if names is empty. They expire after
+// validity, but not later than the certificate of the authority.
+func (d *Cluster) Renew(names []string, validity time.Duration) (Renewal, error) {
+	for _, name := range names {
+		if !slices.ContainsFunc(d.members, func(n member) bool { return n.Name == name }) {
+			return Renewal{}, errtag.Usagef("%s: there is no such node in %s", name, d.Dir)
+		}
+	}
+
+	until := d.env.Now().Add(validity)
+	if end := d.authority.Expires(); end.Before(until) {
+		until = end
+	}
+
+	var renewed []member
+	for _, n := range d.members {
+		if len(names) > 0 && !slices.Contains(names, n.Name) {
+			continue
+		}
+		cert, key, err := d.authority.Issue(n.Name, nil, d.env.Now(), validity)
+		if err != nil {
+			return Renewal{}, errtag.Usage(err)
+		}
+		if err := replaceFile(d.path(n.Name, nodeKeyFile), key, 0o600); err != nil {
+			return Renewal{}, err
+		}
+		if err := replaceFile(d.path(n.Name, nodeCertFile), cert, 0o644); err != nil {
+			return Renewal{}, err
+		}
+		d.env.Say("%s and %s were renewed, and are valid until %s",
+			d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
+		renewed = append(renewed, n)
+	}
+	return d.renewal(renewed, until, nodeCertFile, nodeKeyFile), nil
+}
+
+// renewal returns the Renewal in which these members get the files with these names.
+func (d *Cluster) renewal(nodes []member, expires time.Time, names ...string) Renewal {
+	files := map[string][]string{}
+	for _, m := range nodes {
+		for _, name := range names {
+			files[m.Name] = append(files[m.Name], d.path(m.Name, name))
+		}
+	}
+	return Renewal{Files: files, Expires: expires}
+}
+
+// AddAuthority makes a new authority, which issues all later certificates. It writes the certificates before
+// the key: if it is interrupted, the key still belongs to one of the certificates.
+func (d *Cluster) AddAuthority() (Renewal, error) {
+	next, err := newAuthority(d.Country, d.env.Now())
+	if err != nil {
+		return Renewal{}, err
+	}
+	cert, key, err := next.PEM()
+	if err != nil {
+		return Renewal{}, err
+	}
+
+	if err := d.trust(append(cert, d.trusted...)); err != nil {
+		return Renewal{}, err
+	}
+	if err := replaceFile(filepath.Join(d.Dir, authorityKeyFile), key, 0o600); err != nil {
+		return Renewal{}, err
+	}
+	d.env.Say("all nodes in %s trust an additional certificate authority, which expires on %s: "+
+		"copy every node's %s to its machine, then renew the certificates",
+		d.Dir, next.Expires().UTC().Format(time.DateOnly), nodeCAFile)
+	return d.renewal(d.members, next.Expires(), nodeCAFile), nil
+}
+
+// DropAuthorities removes all authorities but the newest. It refuses while a node's certificate comes from an
+// older one, because the other nodes would reject that node.
+func (d *Cluster) DropAuthorities() (Renewal, error) {
+	for _, n := range d.members {
+		path := d.path(n.Name, nodeCertFile)
+		cert, err := os.ReadFile(path)
+		if err != nil {
+			return Renewal{}, errtag.Usage(err)
+		}
+		issued, err := d.authority.Issued(cert)
+		if err != nil {
+			return Renewal{}, errtag.Usagef("%s: %v", path, err)
+		}
+		if !issued {
+			return Renewal{}, errtag.Usagef("the certificate %s was issued by an older authority, "+
+				"so the other nodes would reject node %s: renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
+		}
+	}
+
+	cert, _, err := d.authority.PEM()
+	if err != nil {
+		return Renewal{}, err
+	}
+	if err := d.trust(cert); err != nil {
+		return Renewal{}, err
+	}
+	d.env.Say("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
+	return d.renewal(d.members, d.authority.Expires(), nodeCAFile), nil
+}
+
+// trust writes the certificates of the authorities that all nodes trust.
+func (d *Cluster) trust(certs []byte) error {
+	if err := replaceFile(filepath.Join(d.Dir, authorityCertFile), certs, 0o644); err != nil {
+		return err
+	}
+	for _, n := range d.members {
+		if err := replaceFile(d.path(n.Name, nodeCAFile), certs, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package provision
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/outfile"
+	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// WithVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
+// cluster is the leader's view, or empty if the voters come from elsewhere.
+func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
+	before, err := env.ReadConfig(path)
+	if err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
+		return nil, false, errtag.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
+	}
+	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	if PeerList(before.Nodes) == PeerList(voters) {
+		return nil, false, nil
+	}
+
+	// A node that leaves the list may have had its own address only there.
+	var lines []string
+	listed := slices.ContainsFunc(voters, func(p peerrpc.Peer) bool { return p.Name == before.Name })
+	if own := before.OwnAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
+		lines = append(lines, fmt.Sprintf("node-address: %q", own))
+	}
+	lines = append(lines, "node:")
+	for _, voter := range PeerTexts(voters) {
+		lines = append(lines, fmt.Sprintf("  - %q", voter))
+	}
+
+	saved, err := os.ReadFile(path)
+	if err != nil {
+		return nil, false, err
+	}
+	text, err = env.ReplaceSetting(saved, path, "node", lines)
+	if err != nil {
+		return nil, false, err
+	}
+
+	if _, err := env.ParseConfig(bytes.NewReader(text), path); err != nil {
+		return nil, false, fmt.Errorf("%s would not be valid with these voters: %w", path, err)
+	}
+	return text, true, nil
+}
+
+// checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a
+// moved voter's old address until it restarts. And a voter that comes back with an empty disk has no vote at first.
+func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
+	for _, member := range members {
+		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })
+		if i < 0 {
+			continue
+		}
+
+		if member.Voter && listed[i].Address != member.Address {
+			return errtag.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
+				"that address; otherwise give the voters with --node", member.Name, listed[i].Address, member.Address)
+		}
+		if !member.Voter && !member.Replica {
+			return registry.Errorf(registry.Unavailable, "it lists node %s, which is a member without a vote: wait until it "+
+				"has joined, or remove it from the cluster", member.Name)
+		}
+	}
+	return nil
+}
+
+// ReplaceSettings replaces a file, or the target of a link, whole or not at all. It keeps the mode, the owner and the group,
+// because root edits a file that the node's user must read.
+func ReplaceSettings(path string, text []byte) error {
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return err
+	}
+	old, err := os.Stat(target)
+	if err != nil {
+		return err
+	}
+
+	draft, err := outfile.Begin(target)
+	if err != nil {
+		return err
+	}
+	defer draft.Discard()
+	if _, err := draft.Write(text); err != nil {
+		return err
+	}
+
+	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
+		if err := os.Chmod(written, old.Mode().Perm()); err != nil {
+			return outfile.Verdict{}, err
+		}
+		return outfile.Verdict{Existing: outfile.Replace}, owner.Copy(written, old)
+	})
+	return err
+}
+
+// PeerTexts returns each node as NAME=HOST:PORT, sorted.
+func PeerTexts(nodes []peerrpc.Peer) (texts []string) {
+	for _, p := range nodes {
+		texts = append(texts, p.Name+"="+p.Address)
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+// PeerList is PeerTexts as one text, with commas.
+func PeerList(nodes []peerrpc.Peer) string { return strings.Join(PeerTexts(nodes), ",") }
