@@ -28,7 +28,7 @@ var directWriters = map[string]string{
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
 	"the program chooses the names": "apps/companycmd/fetch_once.go " +
 		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/verifycmd/watch_state.go commands/benchcmd/store.go " +
-		"commands/watchercmd/checks.go commands/zonecmd/zone.go",
+		"commands/zonecmd/zone.go",
 	"it opens the console": "program/keyring_env.go",
 }
 

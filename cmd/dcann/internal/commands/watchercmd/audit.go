@@ -3,13 +3,7 @@ package watchercmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
-	"strings"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,14 +11,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
-	"github.com/dcann/dcann/federation/auditor"
-	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/federation/cosigner"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/timeutil"
-	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/audit"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -112,172 +101,27 @@ func (r *auditorRole) Load(s *settings.Settings) (err error) {
 }
 
 func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
-	r.Env = env
-	r.watched.isAuditor = true
+	s := env.Session
+	auditEnv := cosigner.AuditEnv{Env: r.cosignerEnv(env), Say: s.Say, Timeout: s.Timeout, Retry: s.Retry}
 	if r.urls == "" {
-		return r.auditCountries(ctx)
+		return cosigner.OpenZoneAuditor(ctx, auditEnv)
 	}
 
-	transport, err := env.Session.Network().Transport()
+	transport, err := s.Network().Transport()
 	if err != nil {
 		return nil, err
 	}
-	a := &auditing{cosigning: &r.cosigning, once: r.once}
-	nodes, err := a.nodes(r.urls, transport)
+	a, parts, err := cosigner.OpenAuditor(auditEnv, cosigner.Target{URLs: r.urls, Transport: transport, Once: r.once})
 	if err != nil {
 		return nil, err
 	}
-	a.auditor = r.newAuditor(r.trust, nodes)
-	r.watched.watch("", a.auditor.Progress)
 
-	parts := new(server.Parts)
-	var w *witness.Witness
-	if r.cosigner != nil {
-		if w, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {
-			return nil, err
-		}
-	}
-	a.useTrust = func(trust *proof.Trust) error {
-		a.auditor.SetRegistry(trust, nodes)
-		if w == nil {
-			return nil
-		}
-		return w.SetTrust(trust)
-	}
-	parts.Run = a.run
-	parts.Close = a.auditor.Close
-	return parts, nil
-}
-
-func (p *cosigning) newAuditor(trust *proof.Trust, nodes []*client.Client) *auditor.Auditor {
-	return auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now, Log: p.Log, Budget: &p.budget})
-}
-
-// auditing is the audit of one registry.
-type auditing struct {
-	*cosigning
-	country registry.Country // if the zone has named it
-	once    bool
-	auditor *auditor.Auditor
-	trouble atomic.Pointer[string] // of the last try; nil if it went well
-
-	useTrust func(*proof.Trust) error // takes the new content of the trust file; nil under a root zone
-
-	// Only follow uses these.
-	compared string       // origin of the last log that was compared with the one before it
-	loss     auditor.Loss // what that log lacks
-}
-
-const (
-	pollEvery   = time.Second
-	reportEvery = time.Minute
-)
-
-// nodes returns a client for each of the URLs, which have commas between them.
-func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
-	// A long log takes more requests than a node allows in a second.
-	o := client.Options{Transport: transport, Timeout: a.Session.Timeout, Retry: 1500 * time.Millisecond}
-	if a.key == "" { // a cosigner must not wait for a node that waits for its first cosignature
-		o.Retry = max(o.Retry, a.Session.Retry)
-	}
-	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
-		o.Timeout = min(a.Session.Timeout, 3*time.Second)
-	}
-
-	for url := range strings.SplitSeq(urls, ",") {
-		node, err := client.New(url, o)
-		if err != nil {
-			return nil, errtag.Usage(err)
-		}
-		nodes = append(nodes, node)
-	}
-	return nodes, nil
-}
-
-// run audits until ctx is done or trying again cannot help, and shows how far it has come.
-func (a *auditing) run(ctx context.Context) error {
-	reporting, end := context.WithCancel(ctx)
-	var work sync.WaitGroup
-	work.Go(func() { a.reportRegularly(reporting) })
-	if a.useTrust != nil {
-		work.Go(func() { a.followTrust(reporting, a.useTrust) })
-	}
-	err := a.follow(ctx)
-	end()
-	work.Wait()
-	switch {
-	case ctx.Err() != nil && a.once:
-		return registry.Errorf(registry.Unavailable, "interrupted: %s", a.report())
-	case ctx.Err() == nil && err != nil:
-		return err
-	}
-	return a.Session.Show(a.auditor.Progress(), func(w io.Writer) { _ = program.PrintLine(w, "%s", a.report()) })
-}
-
-// follow audits each published checkpoint. It returns when trying again cannot help.
-func (a *auditing) follow(ctx context.Context) error {
-	for first := true; ; first = false {
-		err := a.auditor.AuditPublished(ctx)
-		if err == nil {
-			a.reportLoss(ctx)
-		}
-		if err == nil && !a.once {
-			err = a.auditor.RecheckLeaves(ctx)
-		}
-
-		finding, found := errors.AsType[*auditor.Finding](err)
-		if found && finding.Evidence != "" {
-			err = fmt.Errorf("%w. Anybody with the trust file can verify this finding by running: dcann evidence %s",
-				err, finding.Evidence)
-		}
-
-		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
-		givesUp := final && a.country == "" // a country may get a new log
-		if a.once || ctx.Err() != nil || givesUp {
+	audit := parts.Run
+	parts.Run = func(ctx context.Context) error {
+		if err := audit(ctx); err != nil {
 			return program.ConfigError(err)
 		}
-
-		a.watched.setAudit(a.country, lastAudit{cause: causeOf(err), err: err, lost: a.loss.Entries})
-		var trouble *string
-		if err != nil {
-			trouble = new(err.Error())
-		}
-		if before := a.trouble.Swap(trouble); first || (before == nil) != (trouble == nil) {
-			a.Session.Say("%s", a.report())
-		}
-
-		if !timeutil.Sleep(ctx, pollEvery) {
-			return nil
-		}
+		return s.Show(a.Progress(), func(w io.Writer) { _ = program.PrintLine(w, "%s", a.Report()) })
 	}
-}
-
-func (a *auditing) reportRegularly(ctx context.Context) {
-	for tick := time.Tick(reportEvery); ctx.Err() == nil; {
-		select {
-		case <-tick:
-			a.Session.Say("%s", a.report())
-		case <-ctx.Done():
-		}
-	}
-}
-
-// report says in one line how far the audit is.
-func (a *auditing) report() string {
-	line := "nothing is audited yet"
-	if a.country != "" {
-		line = string(a.country) + ": " + line
-	}
-	p := a.auditor.Progress()
-	if p.Audited > 0 {
-		line = fmt.Sprintf("%s: %d of %d leaves keep the rules, up to %s; subjects: %d",
-			p.Origin, p.Audited, p.Size, p.Time, p.Subjects)
-	}
-	if p.Activity == auditor.Confirming {
-		line += "; WARNING: the log seems to break a rule, and is being replayed to confirm that"
-	}
-	if trouble := a.trouble.Load(); trouble != nil {
-		line += "; WARNING: " + *trouble
-	}
-	return line
+	return parts, nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
-	"github.com/dcann/dcann/federation/witness"
+	"github.com/dcann/dcann/federation/cosigner"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -38,17 +38,7 @@ func (r *witnessRole) Load(s *settings.Settings) (err error) {
 }
 
 func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
-	r.Env = env
-	if r.trust == nil {
-		return r.underZone(ctx, witness.Config{}, witnessed)
-	}
-
-	w, parts, err := r.open(witness.Config{Trust: r.trust})
-	if err != nil {
-		return nil, err
-	}
-	parts.Run = server.Runs(func(ctx context.Context) { r.followTrust(ctx, w.SetTrust) })
-	return parts, nil
+	return cosigner.OpenWitness(ctx, r.cosignerEnv(env))
 }
 
 // NewWitnessCommand returns dcann witness.

@@ -1,4 +1,4 @@
-package watchercmd
+package cosigner
 
 import (
 	"errors"

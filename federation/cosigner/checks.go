@@ -1,4 +1,4 @@
-package watchercmd
+package cosigner
 
 import (
 	"cmp"
@@ -102,9 +102,9 @@ func (p *cosigning) checks() readiness.List {
 	audits := r.lastAudits()
 
 	var forks []string
-	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
+	dirs := []witness.Dir{witness.Dir(p.Data)}
 	for _, log := range logs {
-		dir := witness.Dir(filepath.Join(p.Service.Data, wire.OriginHash(log.Origin)))
+		dir := witness.Dir(filepath.Join(p.Data, wire.OriginHash(log.Origin)))
 		if _, forked := dir.Evidence(audit.Fork); forked {
 			forks = append(forks, "the log "+log.Origin+" has forked, and the evidence is kept")
 		}
@@ -126,7 +126,7 @@ func (p *cosigning) checks() readiness.List {
 			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.CauseOrLog(diskErr)),
 		readiness.Warn.Texts("fork", forks...),
 		readiness.Warn.If("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(refused)),
-		readiness.Warn.Texts("trust", p.file.Warnings("trust")...))
+		readiness.Warn.Texts("trust", p.TrustFile.Warnings("trust")...))
 	if !r.isAuditor {
 		return list
 	}

@@ -1,4 +1,4 @@
-package watchercmd
+package cosigner
 
 import (
 	"cmp"
@@ -27,14 +27,17 @@ func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, 
 	return zone.Zone().Witnessed(key), nil
 }
 
-// auditCountries opens an auditor of all countries that have not left.
-func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
-	var all sync.Map // *auditing by country
+// OpenZoneAuditor returns the server that audits all countries of the root zone that have not left. env needs a Cosigner.
+func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
+	p := &cosigning{Env: env.Env}
+	p.watched.isAuditor = true
+
+	var all sync.Map // *Audit by country
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
 		a, _ := all.Load(country) // it was stored before its logs were assigned
-		return a.(*auditing).auditor.Audit(ctx, signed)
+		return a.(*Audit).auditor.Audit(ctx, signed)
 	}
 
 	assign := func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, _ string) (logs []byte, _ error) {
@@ -44,7 +47,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 			if c.Status.Status == federation.Left {
 				continue
 			}
-			a := &auditing{cosigning: p, country: c.Code}
+			a := &Audit{server: p, env: env, country: c.Code}
 			trust, err := z.Signers(&c)
 			nodes, other := a.nodes(strings.Join(c.Endpoints, ","), zone.Transport())
 			err = cmp.Or(err, other)
@@ -54,7 +57,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 
 			a.auditor = p.newAuditor(trust, nodes)
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
-				running.(*auditing).auditor.SetRegistry(trust, nodes)
+				running.(*Audit).auditor.SetRegistry(trust, nodes)
 			} else {
 				p.watched.watch(c.Code, a.auditor.Progress)
 				work.Go(func() { _ = a.follow(ctx) }) // it reports its errors
@@ -69,7 +72,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 	if err == nil {
 		parts.Close = func() error {
 			all.Range(func(_, a any) bool {
-				_ = a.(*auditing).auditor.Close() // its leaves are synced, and its state is only a cache
+				_ = a.(*Audit).auditor.Close() // its leaves are synced, and its state is only a cache
 				return true
 			})
 			return nil
@@ -94,8 +97,8 @@ type zoneWitness struct {
 // underZone opens a witness whose logs come from the root zone. It ends if it cannot take them up.
 func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assignment) (parts *server.Parts, err error) {
 	z := &zoneWitness{cosigning: p, assign: assign}
-	p.zone.Dir = federation.Dir(filepath.Join(p.Service.Data, "zone"))
-	if z.follower, err = federation.NewFollower(p.zone); err != nil {
+	p.Zone.Dir = federation.Dir(filepath.Join(p.Data, "zone"))
+	if z.follower, err = federation.NewFollower(p.Zone); err != nil {
 		return nil, err
 	}
 

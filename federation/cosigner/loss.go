@@ -1,4 +1,4 @@
-package watchercmd
+package cosigner
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // reportLoss says once for each log that a restore has begun what it lacks of the log before. It follows a good audit.
-func (a *auditing) reportLoss(ctx context.Context) {
+func (a *Audit) reportLoss(ctx context.Context) {
 	origin := a.auditor.Progress().Origin
 	_, epoch := proof.SplitOrigin(origin)
 	if epoch == 0 || origin == a.compared {
@@ -27,10 +27,10 @@ func (a *auditing) reportLoss(ctx context.Context) {
 	a.loss = loss
 
 	if err != nil {
-		a.Session.Say("WARNING: %s: it is unknown what a restore has lost: %v", origin, err)
+		a.env.Say("WARNING: %s: it is unknown what a restore has lost: %v", origin, err)
 		return
 	}
-	a.Session.Say("%s", describeLoss(origin, loss))
+	a.env.Say("%s", describeLoss(origin, loss))
 }
 
 func describeLoss(origin string, loss auditor.Loss) string {

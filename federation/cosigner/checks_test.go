@@ -1,4 +1,4 @@
-package watchercmd
+package cosigner
 
 import (
 	"fmt"
@@ -7,10 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/auditor"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
@@ -30,7 +28,7 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		{os.ErrPermission, false, "cannot use its files"},
 	} {
 		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
-		p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
+		p := &cosigning{Env: Env{Data: t.TempDir()}}
 		p.watched.isAuditor = true
 		p.watched.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
 		warnings, err := ready(p)
@@ -67,7 +65,7 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 
 // The loop in docs/upgrading.md waits until no warning has the word "replaying", or names the operator's country.
 func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
-	p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
+	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true
 	p.watched.logs = []proof.Log{{Country: "xa"}, {Country: "xb"}}
 	p.watched.probed = time.Now().Add(time.Hour) // these logs have no directories to probe
@@ -92,7 +90,7 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 
 // A rebuild can take hours, and no audit ends meanwhile. So /readyz and the metrics follow the auditor's activity.
 func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
-	p := &cosigning{Env: &settings.Env{Settings: &settings.Settings{Service: service.Config{Data: t.TempDir()}}}}
+	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true
 	activity := auditor.Confirming
 	p.watched.watch("xa", func() auditor.Progress { return auditor.Progress{Activity: activity} })
