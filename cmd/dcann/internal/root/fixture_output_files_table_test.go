@@ -3,8 +3,8 @@ package root
 import (
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/watch/changes"
 )
 
 // writer is a command line that writes the file $out, or files in the directory $dir. writerFixture has the other variables.

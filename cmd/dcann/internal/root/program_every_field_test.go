@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
@@ -24,6 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/watch/changes"
 )
 
 // Strands and records are copied, encoded and compared by hand in many places, and the compiler checks none of them. This test

@@ -23,11 +23,11 @@ import (
 var directWriters = map[string]string{
 	"it is the rule": "program/target.go",
 	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
-		"cli/lists/run.go cli/lists/spool.go cli/changes/store.go",
+		"cli/lists/run.go cli/lists/spool.go",
 	"it edits a file that it has parsed": "commands/keycmd/seal.go",
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
 	"the program chooses the names": "apps/companycmd/fetch_once.go " +
-		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/verifycmd/watch_state.go commands/benchcmd/store.go " +
+		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/benchcmd/store.go " +
 		"commands/zonecmd/zone.go",
 	"it opens the console": "program/keyring_env.go",
 }

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
@@ -278,7 +277,7 @@ func PrintJSONLine(w io.Writer, v any) error {
 // failure returns an error that says how many items have no result, and why. It is nil if all have one. Its
 // kind is the most frequent reason, or one that says that another try may find some.
 func (r *listing) failure() error {
-	kind, total, why := Tally(r.failed)
+	kind, total, why := text.Tally(r.failed)
 	if total == 0 {
 		return nil
 	}
@@ -297,17 +296,4 @@ func (r *listing) failure() error {
 			"to wait for it, give --retry, or a longer time with it", detail))
 	}
 	return &registry.Error{Kind: registry.Kind(kind), Detail: detail}
-}
-
-// Tally returns the most frequent name, the sum of the counts, and a text with all of them.
-func Tally(counts map[string]int) (most string, total int, text string) {
-	var each []string
-	for _, name := range slices.SortedFunc(maps.Keys(counts), func(x, y string) int {
-		return cmp.Or(counts[y]-counts[x], strings.Compare(x, y))
-	}) {
-		most = cmp.Or(most, name)
-		total += counts[name]
-		each = append(each, fmt.Sprintf("%d %s", counts[name], name))
-	}
-	return most, total, strings.Join(each, ", ")
 }

@@ -1,23 +1,26 @@
 package verifycmd
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/watch"
+	"github.com/dcann/dcann/resolver/watch/changes"
 )
 
 const watchAnswersHelp = `Watches passports or a whole registry for changes.
@@ -38,30 +41,14 @@ or a country is not trusted.
 Without --state, a list is identified by its file name. A piped list that has changed continues from
 the last results of any piped list, so give each job that pipes a list its own --state.`
 
-// shortestRest is the least pause between two rounds without --every.
-const shortestRest = 5 * time.Second
-
-// watching reports the changes of the answers for a list.
-type watching struct {
-	session *program.Session
-	items   []lists.Item // each identifier once
-	resolve lists.Resolver
-	store   *changes.Store
-	shared  changes.Shared // only for a list without a name
-	missing map[string]int // how many had no answer in the last round, by kind
-
-	malformed int // rows with other text in place of an identifier
-	untrusted int // identifiers of the last round whose country the trust file or the zone lacks
-}
-
 // watchAnswers resolves a list in rounds, and prints how the answers change.
 func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	s := opts.session
 	if opts.every < 0 {
 		return errtag.Usagef("--every is %v: expected more than 0", opts.every)
 	}
-	w := &watching{session: s}
-	if w.items, w.malformed, err = watched(s, opts.args, opts.Flags); err != nil {
+	items, malformed, err := watched(s, opts.args, opts.Flags)
+	if err != nil {
 		return err
 	}
 
@@ -70,11 +57,14 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
+	var resolve lists.Resolver
+	rested := func() {}
 	p, err := opts.prover(s, func() (*proving.Prover, error) { return proving.NewForList(ctx, s, true) })
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()
-		w.resolve = p.Each(true)
+		resolve = p.Each(true)
+		rested = p.Waited.Clear
 		if p.Follower != nil && !opts.untilNow {
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
@@ -89,41 +79,66 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 			return err
 		}
 		defer node.Close()
-		w.resolve = believing(node)
+		resolve = believing(node)
 	}
 
-	if err := w.openStore(opts); err != nil {
+	list := watch.List{Malformed: malformed}
+	for some := range slices.Chunk(items, lists.BatchItems) {
+		list.Batches = append(list.Batches, batchOf(s, some, resolve))
+	}
+	w, err := watch.Open(watch.Env{Now: s.Now, Say: s.Say}, list, opts.watchState())
+	if err != nil {
 		return errtag.Usagef("%w: name another file with --state", err)
 	}
-	defer func() { err = errors.Join(err, w.store.Close()) }()
-	return w.rounds(ctx, opts, p)
+	defer func() { err = errors.Join(err, w.Close()) }()
+
+	if !opts.untilNow {
+		return program.ConfigError(w.Run(ctx, opts.every, rested))
+	}
+	if err := w.Once(ctx); err != nil {
+		return program.ConfigError(err)
+	}
+	return w.Failure()
 }
 
-// rounds runs one round with --until-now, and otherwise until ctx ends. p is nil with --unverified.
-func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Prover) error {
-	for {
-		began := time.Now()
-		err := w.round(ctx)
-		switch {
-		case ctx.Err() != nil && opts.untilNow:
-			return registry.Errorf(registry.Unavailable, "interrupted")
-		case ctx.Err() != nil:
-			return nil // the usual end of dcann watch
-		case err != nil:
-			return err
-		case opts.untilNow:
-			return w.failure()
-		}
+func (opts *watchOptions) watchState() watch.State {
+	s := opts.session
+	named := slices.DeleteFunc(slices.Clone(opts.args), func(arg string) bool { return !lists.IsList(arg) })
+	return watch.State{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: named,
+		Unverified: opts.unverified, Registry: s.Registry}
+}
 
-		pause := max(time.Since(began), shortestRest)
-		if opts.every > 0 {
-			pause = opts.every - time.Since(began)
-		}
-		timeutil.Sleep(ctx, pause)
-		if p != nil {
-			p.Waited.Clear()
-		}
+// batchOf returns items as a batch whose changes are printed.
+func batchOf(s *program.Session, items []lists.Item, resolve lists.Resolver) watch.Batch {
+	resolveAll := func(ctx context.Context, note func(watch.Answer) error) error {
+		return resolve.All(ctx, items, func(it lists.Item, found lists.Answer) error {
+			answer := watch.Answer{ID: it.ID, Record: found.Shown, Refusal: found.Refusal(),
+				Report: func(changed []changes.Change) error { return printChanges(s, found, changed) }}
+			if found.Shown != nil {
+				answer.Status = render.Status(*found.Shown)
+			}
+			return note(answer)
+		})
 	}
+	return watch.Batch{IDs: idsOf(items), Resolve: resolveAll}
+}
+
+// printChanges prints the changes of one identifier.
+func printChanges(s *program.Session, found lists.Answer, changed []changes.Change) error {
+	now := wire.Time(registry.MillisOf(s.Now()))
+	if s.Output == "json" {
+		return lists.PrintJSONLine(s.Stdout, struct {
+			Time    wire.Time        `json:"time"`
+			Changes []changes.Change `json:"changes"`
+			Answer  lists.Answer     `json:",embed"`
+		}{now, changed, found})
+	}
+
+	out := bufio.NewWriter(s.Stdout)
+	for _, c := range changed {
+		_ = program.PrintLine(out, "%s  %s  %s", now, found.ID, c) // Flush returns the error
+	}
+	return out.Flush()
 }
 
 // watched reads the identifiers of a list, and warns of the rows that have none. An empty cell is not malformed: an export

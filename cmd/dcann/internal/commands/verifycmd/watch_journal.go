@@ -2,26 +2,25 @@ package verifycmd
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/watch"
 )
 
 // watchJournal prints the journal of one registry.
 func watchJournal(ctx context.Context, opts *watchOptions) error {
 	s := opts.session
-	known := map[wire.Subject]registry.ID{}
+	var ids []registry.ID
 	for _, arg := range opts.args {
 		id, err := program.ParseID(arg)
 		if err != nil {
 			return err
 		}
-		known[wire.Subject(id.Subject())] = id
+		ids = append(ids, id)
 	}
 	from, err := wire.ParseCursor(opts.after)
 	if err != nil {
@@ -33,33 +32,22 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 		return err
 	}
 	defer reg.Close()
-	if len(known) > 0 && s.Output == "text" {
+	if len(ids) > 0 && s.Output == "text" {
 		s.Say("watching only the record's own entries in one registry: add --answers to also watch vaults, " +
 			"providers and other countries")
 	}
 
 	out := journalOutput{session: s, printed: from.Next}
-	show := func(e wire.Event) error {
-		id, wanted := known[e.Subject]
-		if len(known) > 0 && !wanted && e.Root == "" {
-			return nil
-		}
-		if wanted {
-			e.ID = id
-		}
-		return out.event(e)
-	}
-	if len(known) > 0 && from.Next == 0 && !opts.seals {
-		from, err = readPast(ctx, s, slices.Collect(maps.Values(known)), show)
-	}
-
-	if err == nil {
-		err = reg.Events(ctx, client.Follow{
+	journal := watch.Journal{
+		Registry: reg, IDs: ids,
+		Linearizable: func() (*client.Client, error) { return s.Network().ClientThatReads(wire.Linearizable) },
+		Follow: client.Follow{
 			After: from, Live: !opts.untilNow, Seals: opts.seals,
 			Disconnected: func(err error) { s.Say("connection lost, trying again: %v", err) },
 			Parted:       out.parted,
-		}, show)
+		},
 	}
+	err = journal.Read(ctx, out.event)
 	if ctx.Err() != nil {
 		return nil // interrupted: the usual end of dcann watch
 	}

@@ -1,4 +1,4 @@
-package verifycmd
+package watch
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -35,13 +34,13 @@ var errUnlisted = errors.New("the record has moved")
 // readPast calls show with the published entries of the records, and with some others. It returns the cursor at which the
 // caller goes on. That is the start, if locating the entries is not worthwhile, or is impossible: for a passport that has moved or
 // was erased, or without a published log.
-func readPast(ctx context.Context, s *program.Session, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
+func (j Journal) readPast(ctx context.Context, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
 	if len(ids) > maxLocated {
 		return wire.Cursor{}, nil
 	}
 
 	// The histories must have all entries before the checkpoint, whichever node responds.
-	reg, err := s.Network().ClientThatReads(wire.Linearizable)
+	reg, err := j.Linearizable()
 	if err != nil {
 		return wire.Cursor{}, err
 	}

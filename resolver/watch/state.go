@@ -1,4 +1,4 @@
-package verifycmd
+package watch
 
 import (
 	"crypto/sha256"
@@ -8,9 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/internal/text"
+	"github.com/dcann/dcann/resolver/watch/changes"
 )
 
 // This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:
@@ -19,70 +18,82 @@ import (
 //	unnamed/HASH.db  a list without a name, such as a pipe, named after its identifiers
 //	shared-HASH.db   the newest answers of those lists: see changes.Shared
 
+// State says where the last answers are kept.
+type State struct {
+	File   string // if it is empty, the other fields choose one
+	Wallet string // the wallet directory, or ""
+
+	Args  []string // the identifiers and lists, as the user has named them
+	Lists []string // those of Args that are lists
+
+	Unverified bool   // the answers are those of Registry, without proofs
+	Registry   string // its URL
+}
+
 // keepUnnamed is how long the file of one version of a list outlasts its last use. It covers a monthly job.
 const keepUnnamed = 35 * 24 * time.Hour
 
-// openStore opens --state, or its default.
-func (w *watching) openStore(opts *watchOptions) (err error) {
-	path := opts.state
-	if path == "" && w.session.Wallet == "" {
+// openStore opens State.File, or its default.
+func (w *Watch) openStore(state State) (err error) {
+	path := state.File
+	if path == "" && state.Wallet == "" {
 		return errors.New("there is no wallet directory in which to save the last lookup results")
 	}
 	if path == "" {
-		path, w.shared = w.defaultState(opts)
+		path, w.shared = w.defaultState(state)
 	}
 
 	if !exists(path) && exists(string(w.shared)) {
-		w.session.Say("this list has changed or is new, so it goes on from the last answers of earlier lists. " +
+		w.env.Say("this list has changed or is new, so it goes on from the last answers of earlier lists. " +
 			"If several jobs watch lists without a file name, give each its own --state")
 	} else if !exists(path) && w.shared != "" {
-		w.session.Say("no earlier answers of this list were found, so this run starts afresh")
+		w.env.Say("no earlier answers of this list were found, so this run starts afresh")
 	}
 	if w.store, err = changes.Open(path); err != nil {
 		return err
 	}
-	w.session.Say("watching %s; the last answers are in %s", text.Counted(len(w.items), "identifier", "identifiers"), path)
+	w.env.Say("watching %s; the last answers are in %s", text.Counted(w.list.size(), "identifier", "identifiers"), path)
 
 	if w.shared != "" {
-		now := w.session.Now()
+		now := w.env.Now()
 		_ = os.Chtimes(path, now, now) // a run without changes writes nothing
-		removeUnused(filepath.Join(string(w.session.Wallet), "watch", "unnamed"), now.Add(-keepUnnamed))
+		removeUnused(filepath.Join(state.Wallet, "watch", "unnamed"), now.Add(-keepUnnamed))
 	}
 	return nil
 }
 
 // defaultState returns the files for a list without --state.
-func (w *watching) defaultState(opts *watchOptions) (own string, shared changes.Shared) {
-	dir := filepath.Join(string(w.session.Wallet), "watch")
+func (w *Watch) defaultState(state State) (own string, shared changes.Shared) {
+	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
-	fmt.Fprintln(hash, opts.unverified)
-	if files := lastingFiles(opts.args); files != nil {
+	fmt.Fprintln(hash, state.Unverified)
+	if files := lastingFiles(state.Args); files != nil {
 		fmt.Fprintf(hash, "%q", files)
 		return filepath.Join(dir, fmt.Sprintf("%.8x.db", hash.Sum(nil))), ""
 	}
 
-	for _, it := range w.items {
-		fmt.Fprintln(hash, it.ID)
+	for _, batch := range w.list.Batches {
+		for _, id := range batch.IDs {
+			fmt.Fprintln(hash, id)
+		}
 	}
 	name := fmt.Sprintf("%.8x.db", hash.Sum(nil))
 	own = filepath.Join(dir, name)
 	if !exists(own) {
 		own = filepath.Join(dir, "unnamed", name)
 	}
-	return own, changes.Shared(filepath.Join(dir, sharedName(opts)))
+	return own, changes.Shared(filepath.Join(dir, sharedName(state)))
 }
 
 // sharedName is made of what stays the same when a job's identifiers change. So a look at one typed identifier does not take
 // a change away from the nightly pipe.
-func sharedName(opts *watchOptions) string {
+func sharedName(state State) string {
 	hash := sha256.New()
-	if opts.unverified { // a node and a resolver give different facts
-		fmt.Fprintln(hash, "unverified", opts.session.Registry)
+	if state.Unverified { // a node and a resolver give different facts
+		fmt.Fprintln(hash, "unverified", state.Registry)
 	}
-	for _, arg := range opts.args {
-		if lists.IsList(arg) {
-			fmt.Fprintf(hash, "%q", lastingFiles([]string{arg}))
-		}
+	for _, list := range state.Lists {
+		fmt.Fprintf(hash, "%q", lastingFiles([]string{list}))
 	}
 	return fmt.Sprintf("shared-%.8x.db", hash.Sum(nil))
 }

@@ -1,0 +1,22 @@
+package text
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Tally returns the most frequent name, the sum of the counts, and a text with all of them.
+func Tally(counts map[string]int) (most string, total int, all string) {
+	var each []string
+	for _, name := range slices.SortedFunc(maps.Keys(counts), func(x, y string) int {
+		return cmp.Or(counts[y]-counts[x], strings.Compare(x, y))
+	}) {
+		most = cmp.Or(most, name)
+		total += counts[name]
+		each = append(each, fmt.Sprintf("%d %s", counts[name], name))
+	}
+	return most, total, strings.Join(each, ", ")
+}
