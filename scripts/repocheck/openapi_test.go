@@ -11,7 +11,7 @@ import (
 
 const (
 	registryOpenAPI = "node/api/openapi.yaml"
-	gateOpenAPI     = "cmd/dcann/internal/apps/gatecmd/openapi.yaml"
+	gateOpenAPI     = "apps/gate/admin/openapi.yaml"
 )
 
 var openAPIFiles = []string{registryOpenAPI, gateOpenAPI, "apps/connector/api/openapi.yaml"}

@@ -170,7 +170,7 @@ func TestQueriesFitThePrograms(t *testing.T) {
 		}
 	}
 	check(t, json.Unmarshal([]byte(read(t, files+"dashboard.json")), &dashboard))
-	p, rules, gateAPI := watchPrograms(t), readRules(t), read(t, top+"/cmd/dcann/internal/apps/gatecmd/openapi.yaml")
+	p, rules, gateAPI := watchPrograms(t), readRules(t), read(t, top+"/apps/gate/admin/openapi.yaml")
 	until(t, func() error {
 		if all, err := p.query("dcann_ready == 1 or dcann_node_ready == 1"); len(all) != len(ports) {
 			return errors.Join(fmt.Errorf("ready are %v: expected all %d programs", all, len(ports)), err)

@@ -27,7 +27,7 @@ var directWriters = map[string]string{
 	"it edits a file that it has parsed": "commands/keycmd/seal.go",
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
 	"the program chooses the names": "apps/companycmd/fetch_once.go " +
-		"apps/gatecmd/restore.go apps/gatecmd/backup_origin.go commands/benchcmd/store.go " +
+		"apps/gatecmd/restore.go commands/benchcmd/store.go " +
 		"commands/zonecmd/zone.go",
 	"it opens the console": "program/keyring_env.go",
 }

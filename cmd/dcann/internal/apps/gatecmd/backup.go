@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -101,12 +102,12 @@ func providerIn(s *settings.Settings) registry.ID {
 }
 
 func (o *backupOptions) runBackup(ctx context.Context) error {
-	request := call{WithoutFiles: o.withoutFiles, Stale: o.stale}
+	request := admin.Call{WithoutFiles: o.withoutFiles, Stale: o.stale}
 	var result backups.Result
 	err := o.output.SaveAndPrint(ctx, o.gate.Session, backups.Source{
 		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, request, &result) },
 		Compare:     o.gate.comparer(ctx),
-		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, nil) },
+		Report:      func() error { return o.gate.call(ctx, admin.PathBackupDone, admin.Call{}, nil) },
 		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
 	})
 	if err != nil {
@@ -123,14 +124,14 @@ func (o *backupOptions) runBackup(ctx context.Context) error {
 // comparer returns backups.Source.Compare.
 func (o *operator) comparer(ctx context.Context) func(string) (lastbackup.Comparison, error) {
 	return func(path string) (result lastbackup.Comparison, _ error) {
-		err := o.call(ctx, pathBackup+path, call{}, &result)
+		err := o.call(ctx, admin.PathBackup+path, admin.Call{}, &result)
 		return result, err
 	}
 }
 
 // openBackup asks the gate for a backup. The stream's Copy also sets result.
-func (o *operator) openBackup(ctx context.Context, request call, result *backups.Result) (backups.Stream, error) {
-	body, err := o.send(ctx, pathBackup, request)
+func (o *operator) openBackup(ctx context.Context, request admin.Call, result *backups.Result) (backups.Stream, error) {
+	body, err := o.send(ctx, admin.PathBackup, request)
 	if err != nil {
 		return backups.Stream{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
@@ -25,20 +26,20 @@ func newOperator(a *program.Session, o *settings.Operator) *operator {
 }
 
 // send makes a call, and returns its response, which the caller closes.
-func (o *operator) send(ctx context.Context, path string, in call) (*adminrpc.Response, error) {
+func (o *operator) send(ctx context.Context, path string, in admin.Call) (*adminrpc.Response, error) {
 	res, err := o.client.Stream(ctx, http.MethodPost, path, in)
 	return res, program.ConfigError(err)
 }
 
 // call makes a call that --timeout limits, and decodes its response into out, which may be nil.
-func (o *operator) call(ctx context.Context, path string, in call, out any) error {
+func (o *operator) call(ctx context.Context, path string, in admin.Call, out any) error {
 	limited := o.client
 	limited.Timeout = o.Timeout
 	return program.ConfigError(limited.Call(ctx, http.MethodPost, path, in, out))
 }
 
 // longCall is a call that may take any time while the gate is alive.
-func (o *operator) longCall(ctx context.Context, path string, in call, out any) error {
+func (o *operator) longCall(ctx context.Context, path string, in admin.Call, out any) error {
 	return program.ConfigError(o.client.Call(ctx, http.MethodPost, path, in, out))
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
@@ -83,14 +84,6 @@ func date(t time.Time) string {
 
 func thisMonth() string { return time.Now().UTC().Format("2006-01") }
 
-// usageIn returns a customer's usage in a month, which may be none.
-func usageIn(c gate.Customer, month string) gate.Usage {
-	if i := slices.IndexFunc(c.Months, func(u gate.Usage) bool { return u.Month == month }); i >= 0 {
-		return c.Months[i]
-	}
-	return gate.Usage{Month: month}
-}
-
 func newCustomerListCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
@@ -130,8 +123,8 @@ func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Cust
 	defer progress.End()
 
 	all := []gate.Customer{}
-	for in := (call{Month: month}); ; in.After = all[len(all)-1].Passport {
-		body, err := o.send(ctx, pathCustomers, in)
+	for in := (admin.Call{Month: month}); ; in.After = all[len(all)-1].Passport {
+		body, err := o.send(ctx, admin.PathCustomers, in)
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +149,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	if a.Output == "csv" {
 		csv := [][]string{customerColumns}
 		for _, c := range all {
-			csv = append(csv, customerCells(c, usageIn(c, month)))
+			csv = append(csv, customerCells(c, admin.UsageIn(c, month)))
 		}
 		return writeCSV(a, csv)
 	}
@@ -164,7 +157,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	return a.Show(all, func(w io.Writer) {
 		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + month, "SENT", "RECEIVED"}}
 		for _, c := range all {
-			u := usageIn(c, month)
+			u := admin.UsageIn(c, month)
 			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, describeStatus(c)},
 				byteCounts(c.Bytes, c.DeletedBytes, u.Peak, u.Sent, u.Received)...))
 		}
@@ -200,7 +193,7 @@ func newCustomerShowCommand(a *program.Session) *cobra.Command {
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
-		if err := o.call(ctx, pathCustomer, call{Passport: id}, &c); err != nil {
+		if err := o.call(ctx, admin.PathCustomer, admin.Call{Passport: id}, &c); err != nil {
 			return err
 		}
 		return showCustomer(a, c)
@@ -249,12 +242,12 @@ current usage deletes nothing, but blocks new files until usage is below it.`,
 	profile := addProfileFlags(c)
 
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
-		in := call{Passport: id, Profile: profile()}
+		in := admin.Call{Passport: id, Profile: profile()}
 		changed := gate.Customer{}
-		if in.Profile == (profileChanges{}) {
+		if in.Profile == (admin.ProfileChanges{}) {
 			return errtag.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
 		}
-		if err := o.call(ctx, pathSetCustomer, in, &changed); err != nil {
+		if err := o.call(ctx, admin.PathSetCustomer, in, &changed); err != nil {
 			return err
 		}
 		return showCustomer(a, changed)
@@ -289,13 +282,13 @@ with the device could then destroy data permanently.`,
 	}
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var before, after gate.Customer
-		if err := o.call(ctx, pathCustomer, call{Passport: id}, &before); err != nil {
+		if err := o.call(ctx, admin.PathCustomer, admin.Call{Passport: id}, &before); err != nil {
 			return err
 		}
 		if err := confirmDeletion(ctx, a, before, "Remove the deleted versions for good?"); err != nil {
 			return err
 		}
-		if err := o.longCall(ctx, pathPurge, call{Passport: id}, &after); err != nil {
+		if err := o.longCall(ctx, admin.PathPurge, admin.Call{Passport: id}, &after); err != nil {
 			return err
 		}
 		return a.Did(after, "purged; %s now has %s", id, describeData(after))

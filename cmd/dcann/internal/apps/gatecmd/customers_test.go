@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/registry"
@@ -30,7 +31,7 @@ func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	}
 
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var in call
+		var in admin.Call
 		_ = json.UnmarshalRead(r.Body, &in)
 		w.Header().Set("Trailer", adminrpc.TrailerError)
 		_, _ = io.WriteString(w, answers[in.After])

@@ -2,14 +2,13 @@ package gatecmd
 
 import (
 	"context"
-	"encoding/json/jsontext"
-	"encoding/json/v2"
 	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
@@ -30,7 +29,7 @@ damage.`,
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var all []gate.DamagedFile
-		if err := o.longCall(ctx, pathDamaged, call{Scrub: *scrub}, &all); err != nil {
+		if err := o.longCall(ctx, admin.PathDamaged, admin.Call{Scrub: *scrub}, &all); err != nil {
 			return err
 		}
 		if *scrub {
@@ -49,18 +48,4 @@ damage.`,
 			}
 		})
 	})
-}
-
-// listDamaged answers pathDamaged.
-func listDamaged(ctx context.Context, g *gate.Gate, scrub bool, w io.Writer) error {
-	if scrub {
-		if err := g.Scrub(ctx); err != nil {
-			return err
-		}
-	}
-	var all []gate.DamagedFile
-	if err := g.DamagedFiles(ctx, func(f gate.DamagedFile) error { all = append(all, f); return nil }); err != nil {
-		return err
-	}
-	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
 }

@@ -2,31 +2,17 @@ package gatecmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
-
-// erased is the answer to pathErase.
-type erased struct {
-	Passport registry.ID `json:"passport"`
-	Known    bool        `json:"known"` // the store had this customer
-
-	// As in gate.Erased.
-	Searching bool   `json:"searching,omitzero"`
-	Held      string `json:"held,omitzero"`
-	Undecided string `json:"undecided,omitzero"`
-
-	Remains   string   `json:"remains,omitzero"`   // the text of gate.ErrFilesMayRemain
-	Confirmed []string `json:"confirmed,omitzero"` // the folders that the operator has deleted at the upstream
-}
 
 func newEraseCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
@@ -54,13 +40,13 @@ rerun.`,
 	deleted := c.Flags().Bool("files-deleted", false, "confirm that you have deleted the upstream's folders that an earlier run named")
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var found []gate.Customer
-		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
+		if err := o.call(ctx, admin.PathCustomers, admin.Call{Passport: id}, &found); err != nil {
 			return err
 		}
 		if len(found) == 0 {
 			var hers []gate.Orphan
 			// If this listing fails, that of the erase may still find files and delete them.
-			if err := o.longCall(ctx, pathOrphans, call{Passport: id, Quick: true}, &hers); err != nil || len(hers) > 0 {
+			if err := o.longCall(ctx, admin.PathOrphans, admin.Call{Passport: id, Quick: true}, &hers); err != nil || len(hers) > 0 {
 				found = []gate.Customer{{Passport: id, Files: int64(len(hers))}}
 			}
 		}
@@ -69,13 +55,13 @@ rerun.`,
 				return err
 			}
 		}
-		return runErase(ctx, o, call{Passport: id, Quick: !*wait, FilesDeleted: *deleted})
+		return runErase(ctx, o, admin.Call{Passport: id, Quick: !*wait, FilesDeleted: *deleted})
 	})
 }
 
-func runErase(ctx context.Context, o *operator, in call) error {
-	var done erased
-	if err := o.longCall(ctx, pathErase, in, &done); err != nil {
+func runErase(ctx context.Context, o *operator, in admin.Call) error {
+	var done admin.Erased
+	if err := o.longCall(ctx, admin.PathErase, in, &done); err != nil {
 		return fmt.Errorf("the erase has not finished, so run it again: %w", err)
 	}
 
@@ -116,40 +102,4 @@ func runErase(ctx context.Context, o *operator, in call) error {
 	}
 	return o.Did(done, "erased %s; earlier backups still have the customer's data, "+
 		"so keep the revocation journal while you keep them", in.Passport)
-}
-
-// erase answers pathErase.
-func erase(ctx context.Context, cs *gate.Customers, c call) (_ erased, err error) {
-	var confirmed []string
-	if c.FilesDeleted {
-		if confirmed, err = cs.ConfirmDeleted(ctx, c.Passport); err != nil {
-			return erased{}, err
-		}
-	}
-
-	result, err := eraseCustomer(ctx, cs, c)
-	result.Confirmed = confirmed
-	result.Known = result.Known || len(confirmed) > 0
-	if errors.Is(err, gate.ErrFilesMayRemain) {
-		result.Remains = strings.ReplaceAll(err.Error(), "\n", "; ")
-		return result, nil
-	}
-	return result, err
-}
-
-func eraseCustomer(ctx context.Context, cs *gate.Customers, c call) (erased, error) {
-	if !c.Quick {
-		known, err := cs.Erase(ctx, c.Passport)
-		return erased{Passport: c.Passport, Known: known}, err
-	}
-
-	done, err := cs.BeginErase(ctx, c.Passport)
-	result := erased{Passport: c.Passport, Known: done.Known, Searching: done.Searching}
-	if done.Held != nil {
-		result.Held = done.Held.Error()
-	}
-	if done.Undecided != nil {
-		result.Undecided = done.Undecided.Error()
-	}
-	return result, err
 }

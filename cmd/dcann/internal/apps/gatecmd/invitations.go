@@ -11,34 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// profileChanges has the members of gate.Profile that a call sets.
-type profileChanges struct {
-	Label      *string `json:"label,omitzero"`
-	Plan       *string `json:"plan,omitzero"`
-	QuotaBytes *int64  `json:"quotaBytes,omitzero"`
-	QuotaFiles *int64  `json:"quotaFiles,omitzero"`
-}
-
-func (c profileChanges) apply(t *gate.Profile) {
-	setIf(&t.Label, c.Label)
-	setIf(&t.Plan, c.Plan)
-	setIf(&t.QuotaBytes, c.QuotaBytes)
-	setIf(&t.QuotaFiles, c.QuotaFiles)
-}
-
-func setIf[V any](to, from *V) {
-	if from != nil {
-		*to = *from
-	}
-}
-
 // addProfileFlags adds the flags for a customer's profile. The result returns those that were given.
-func addProfileFlags(c *cobra.Command) func() profileChanges {
+func addProfileFlags(c *cobra.Command) func() admin.ProfileChanges {
 	var t gate.Profile
 	f := c.Flags()
 	f.StringVar(&t.Label, "label", "", "your own name or number for the customer; visible only to you")
@@ -46,9 +26,9 @@ func addProfileFlags(c *cobra.Command) func() profileChanges {
 	f.Var(settings.Size[int64]{Bytes: &t.QuotaBytes}, "quota",
 		"storage quota, such as 50GiB; overrides the gate's max-bytes")
 	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "maximum number of files; overrides the gate's max-files")
-	return func() profileChanges {
-		return profileChanges{given(f.Changed("label"), &t.Label), given(f.Changed("plan"), &t.Plan),
-			given(f.Changed("quota"), &t.QuotaBytes), given(f.Changed("quota-files"), &t.QuotaFiles)}
+	return func() admin.ProfileChanges {
+		return admin.ProfileChanges{Label: given(f.Changed("label"), &t.Label), Plan: given(f.Changed("plan"), &t.Plan),
+			QuotaBytes: given(f.Changed("quota"), &t.QuotaBytes), QuotaFiles: given(f.Changed("quota-files"), &t.QuotaFiles)}
 	}
 }
 
@@ -86,8 +66,9 @@ The gate stores only the code's hash.`,
 	profile := addProfileFlags(c)
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		var i invitation
-		if err := o.call(ctx, pathInvite, call{ValidSeconds: int64(*valid / time.Second), Profile: profile()}, &i); err != nil {
+		var i admin.Invitation
+		in := admin.Call{ValidSeconds: int64(*valid / time.Second), Profile: profile()}
+		if err := o.call(ctx, admin.PathInvite, in, &i); err != nil {
 			return err
 		}
 		return a.Show(i, func(w io.Writer) {
@@ -116,8 +97,8 @@ dcann gate invitation list.`,
 		Args:        cli.Exactly("ID"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, func(ctx context.Context, o *operator, args []string) error {
-		in := call{ID: args[0]}
-		if err := o.longCall(ctx, pathCancel, in, nil); err != nil { // the gate may have to search for the id
+		in := admin.Call{ID: args[0]}
+		if err := o.longCall(ctx, admin.PathCancel, in, nil); err != nil { // the gate may have to search for the id
 			return err
 		}
 		return o.Did(in, "cancelled the invitation %s", args[0])
@@ -130,7 +111,7 @@ dcann gate invitation list.`,
 
 func listInvitations(ctx context.Context, o *operator, _ []string) error {
 	var all []gate.Invitation
-	if err := o.longCall(ctx, pathInvitations, call{}, &all); err != nil {
+	if err := o.longCall(ctx, admin.PathInvitations, admin.Call{}, &all); err != nil {
 		return err
 	}
 	slices.SortFunc(all, gate.Invitation.Compare)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/errtag"
 )
@@ -89,4 +90,17 @@ func realPath(path string) string {
 func isAbsent(path string) bool {
 	_, err := os.Stat(path)
 	return errors.Is(err, fs.ErrNotExist)
+}
+
+// forecastHold warns if the gate would find its journal behind its copies.
+func (r *role) forecastHold(s *settings.Settings) []error {
+	why := admin.ForecastHold(r.adminEnv(s))
+	if why == "" || !r.acceptLoss.at.IsZero() {
+		return nil
+	}
+	return []error{settings.Warning(settings.WillHold + why)}
+}
+
+func (r *role) adminEnv(s *settings.Settings) admin.Env {
+	return admin.Env{Data: s.Service.Data, Journal: r.revocationsPath(s), BackupDir: s.Backups.Dir, Backups: s.BackupEnv()}
 }

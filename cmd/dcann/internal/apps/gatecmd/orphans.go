@@ -7,10 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/vault"
 )
 
 func newOrphansCommand(a *program.Session) *cobra.Command {
@@ -29,14 +28,14 @@ written by another program, inspect the content, and return or delete it yoursel
 	}
 	passport := c.Flags().String("passport", "", "list only this passport's orphans")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
-		var in call
+		var in admin.Call
 		if c.Flags().Changed("passport") {
 			if in.Passport, err = program.ParseID(*passport); err != nil {
 				return err
 			}
 		}
 		var all []gate.Orphan
-		if err := o.longCall(ctx, pathOrphans, in, &all); err != nil {
+		if err := o.longCall(ctx, admin.PathOrphans, in, &all); err != nil {
 			return err
 		}
 		return a.Show(all, func(w io.Writer) {
@@ -50,24 +49,10 @@ written by another program, inspect the content, and return or delete it yoursel
 	})
 }
 
-// findOrphans answers pathOrphans.
-func findOrphans(ctx context.Context, g *gate.Gate, c call) ([]gate.Orphan, error) {
-	if c.Quick {
-		small, err := g.Customers().SearchesAtOnce(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if !small {
-			return nil, grant.Errorf(vault.Conflict, "the vault is too large for a quick search")
-		}
-	}
-	return g.Orphans(ctx, c.Passport)
-}
-
 // warnOfOrphans says how many orphans the gate keeps, if it has any.
 func (o *operator) warnOfOrphans(ctx context.Context) {
 	var all []gate.Orphan
-	if err := o.longCall(ctx, pathOrphans, call{}, &all); err != nil {
+	if err := o.longCall(ctx, admin.PathOrphans, admin.Call{}, &all); err != nil {
 		o.Say("WARNING: the gate could not search for orphaned files: %v", err)
 	}
 

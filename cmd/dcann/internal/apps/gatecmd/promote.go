@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
@@ -35,9 +36,9 @@ on one of the gates that share --store. It is safe to rerun.`,
 			return err
 		}
 
-		if err := o.longCall(ctx, pathPromote, call{}, nil); err != nil {
+		if err := o.longCall(ctx, admin.PathPromote, admin.Call{}, nil); err != nil {
 			return err
 		}
-		return o.Did(call{}, "this gate is the original, and its jobs may delete files")
+		return o.Did(admin.Call{}, "this gate is the original, and its jobs may delete files")
 	})
 }

@@ -1,4 +1,4 @@
-package gatecmd
+package admin
 
 import (
 	"context"
@@ -10,8 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/apps/orgserver"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
@@ -24,8 +23,16 @@ const behindCopies = "the journal lacks entries that its backups have, so compan
 	`Unless those are a drill's or forged, stop the gate, and run "dcann gate restore" into an empty store. ` +
 	`If the gate has later files than its last backup, first run "dcann gate backup --stale --to FILE", and restore that file`
 
-// backupServer is the running gate's side of dcann gate backup.
-type backupServer struct {
+// Env is what the backups of a gate need from their caller.
+type Env struct {
+	Data      string // the gate's directory
+	Journal   string // the path of its revocation journal
+	BackupDir string // where the journal's copies are: a directory or a bucket
+	Backups   backups.Env
+}
+
+// Backups is the running gate's side of dcann gate backup.
+type Backups struct {
 	gate     *gate.Gate
 	provider registry.ID
 	journal  string // its ID
@@ -38,14 +45,14 @@ type backupServer struct {
 	lastBackup, lastJournal *lastbackup.Record
 }
 
-// newBackupServer also registers the metrics of backups.
-func (r *role) newBackupServer(ctx context.Context, env *orgrole.Env, g *gate.Gate) *backupServer {
-	b := &backupServer{gate: g, provider: env.Signer.ID, hasFiles: r.stores.upstream == "",
-		path: r.revocationsPath(env.Settings), runs: lastbackup.OpenRuns(env.Service.Data),
-		origin: originBeside(r.revocationsPath(env.Settings)), log: env.Log,
-		lastBackup: env.OpenLastBackup(), lastJournal: lastbackup.OpenJournal(env.Service.Data)}
+// OpenBackups compares the journal with its copies, and registers the metrics of backups with s. hasFiles is false for a gate
+// whose files are at an upstream.
+func OpenBackups(ctx context.Context, env Env, s *orgserver.Server, g *gate.Gate, hasFiles bool) *Backups {
+	b := &Backups{gate: g, provider: s.Signer.ID, hasFiles: hasFiles,
+		path: env.Journal, runs: lastbackup.OpenRuns(env.Data), origin: originBeside(env.Journal), log: s.Log,
+		lastBackup: s.OpenLastBackup(), lastJournal: lastbackup.OpenJournal(env.Data)}
 	options := prometheus.GaugeOpts{Name: lastbackup.JournalMetric, Help: lastbackup.JournalHelp}
-	env.Metrics.MustRegister(prometheus.NewGaugeFunc(options, b.lastJournal.Seconds))
+	s.Metrics.MustRegister(prometheus.NewGaugeFunc(options, b.lastJournal.Seconds))
 
 	var err error
 	b.journal, err = backups.ReadJournalID(b.path)
@@ -54,20 +61,23 @@ func (r *role) newBackupServer(ctx context.Context, env *orgrole.Env, g *gate.Ga
 	}
 	if err != nil {
 		b.origin.remove()
-		env.Log.Warn("the journal cannot be backed up", "error", err)
+		b.log.Warn("the journal cannot be backed up", "error", err)
 		return b
 	}
 
-	names, listErr := backups.ListNames(ctx, env.BackupEnv(), env.Backups.Dir, "changes-journal-"+b.journal+"-")
+	names, listErr := backups.ListNames(ctx, env.Backups, env.BackupDir, "changes-journal-"+b.journal+"-")
 	if err := errors.Join(listErr, b.compare(ctx, names)); err != nil {
-		env.Log.Warn("the journal was not compared with its copies, so the gate would not notice a rollback of its disks", "error", err)
+		b.log.Warn("the journal was not compared with its copies, so the gate would not notice a rollback of its disks", "error", err)
 	}
 	return b
 }
 
+// Close ends the record of the gate's run.
+func (b *Backups) Close() { b.runs.Close() }
+
 // compare holds the grants and the backups if one of these files has entries that the journal lacks. The gate cannot notice by
 // itself that its store and its journal were rolled back together.
-func (b *backupServer) compare(ctx context.Context, names []string) error {
+func (b *Backups) compare(ctx context.Context, names []string) error {
 	origin, err := b.recordOrigin(ctx)
 	if err != nil {
 		return err
@@ -96,33 +106,33 @@ func (b *backupServer) compare(ctx context.Context, names []string) error {
 	return nil
 }
 
-func (b *backupServer) serveCompare(r *http.Request, _ call, w http.ResponseWriter) error {
+func (b *Backups) serveCompare(r *http.Request, _ Call, w http.ResponseWriter) error {
 	if err := b.compare(r.Context(), r.URL.Query()["file"]); err != nil {
 		b.log.Warn("the journal was not compared with its copies", "error", err)
 	}
 	return adminrpc.Reply(w, b.runs.Comparison())
 }
 
-// forecastHold is compare for a gate whose store is not open.
-func (r *role) forecastHold(s *settings.Settings) []error {
-	journal, err := os.Open(r.revocationsPath(s))
+// ForecastHold says why a gate whose store is not open would hold its grants and backups at the next start, or returns "".
+func ForecastHold(env Env) string {
+	journal, err := os.Open(env.Journal)
 	if err != nil {
-		return nil
+		return ""
 	}
 	defer journal.Close()
 
-	runs := lastbackup.OpenRuns(s.Service.Data)
+	runs := lastbackup.OpenRuns(env.Data)
 	origin := originBeside(journal.Name()).read()
-	names := backups.ListLocalNames(s.BackupEnv(), s.Backups.Dir)
+	names := backups.ListLocalNames(env.Backups, env.BackupDir)
 	wasRestored := !runs.Last().To.IsZero() && runs.Last().Timeline != origin.Timeline
-	if wasRestored || !r.acceptLoss.at.IsZero() || backups.LaterPiece(names, journal, origin, runs) == "" {
-		return nil
+	if wasRestored || backups.LaterPiece(names, journal, origin, runs) == "" {
+		return ""
 	}
-	return []error{settings.Warning(settings.WillHold + behindCopies)}
+	return behindCopies
 }
 
 // serveBackup sends a backup, and says which store it is of.
-func (b *backupServer) serveBackup(ctx context.Context, c call, w http.ResponseWriter) error {
+func (b *Backups) serveBackup(ctx context.Context, c Call, w http.ResponseWriter) error {
 	if held := b.gate.Held(); held != nil && !c.Stale {
 		return grant.Errorf(vault.Conflict, "no backup was made: %v", held)
 	}
@@ -137,20 +147,13 @@ func (b *backupServer) serveBackup(ctx context.Context, c call, w http.ResponseW
 	return b.gate.Backup(ctx, w, !c.WithoutFiles)
 }
 
-// journalStatus is the answer at pathJournal.
-type journalStatus struct {
-	backups.JournalOrigin
-	Provider registry.ID `json:"provider,omitzero"`
-	Failure  string      `json:"failure,omitzero"` // why the journal may lack acknowledged entries
-}
-
-func (b *backupServer) describeJournal(ctx context.Context, _ call) (any, error) {
+func (b *Backups) describeJournal(ctx context.Context, _ Call) (any, error) {
 	origin, err := b.recordOrigin(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	status := journalStatus{JournalOrigin: origin, Provider: b.provider}
+	status := JournalStatus{JournalOrigin: origin, Provider: b.provider}
 	if err := b.gate.FlushJournal(ctx); err != nil {
 		status.Failure = err.Error()
 	}
@@ -158,7 +161,7 @@ func (b *backupServer) describeJournal(ctx context.Context, _ call) (any, error)
 }
 
 // recordOrigin returns the journal's present origin, and brings its file up to date.
-func (b *backupServer) recordOrigin(ctx context.Context) (backups.JournalOrigin, error) {
+func (b *Backups) recordOrigin(ctx context.Context) (backups.JournalOrigin, error) {
 	id, err := b.gate.History(ctx)
 	if err != nil {
 		return backups.JournalOrigin{}, err

@@ -1,4 +1,4 @@
-package gatecmd
+package admin
 
 import (
 	"encoding/json/v2"
@@ -14,6 +14,9 @@ import (
 type originFile string
 
 func originBeside(journal string) originFile { return originFile(journal + ".origin") }
+
+// ReadOrigin returns what the gate has last recorded of the journal at this path, or the zero origin.
+func ReadOrigin(journal string) backups.JournalOrigin { return originBeside(journal).read() }
 
 // read returns the zero origin if the file is missing or damaged.
 func (f originFile) read() (origin backups.JournalOrigin) {

@@ -1,4 +1,4 @@
-package gatecmd
+package admin
 
 import (
 	"context"
@@ -7,21 +7,25 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/internal/metric"
+	"github.com/dcann/dcann/internal/server"
 )
 
-// metrics shows the state of a gate to Prometheus (docs/reference/metrics.md).
-func (m *monitor) metrics(env *orgrole.Env, g *gate.Gate) metric.Func {
+// RegisterMetrics adds the state and the backlog of a gate to the metrics of its server (docs/reference/metrics.md).
+func (m *Monitor) RegisterMetrics(h *server.HTTP, g *gate.Gate) {
+	h.Metrics.MustRegister(m.stateMetrics(h, g), backlogMetrics(g))
+}
+
+func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.Func {
 	return func(s metric.Scrape) {
-		checks := env.Checks()
+		checks := h.Checks()
 		s.Gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", metric.OneIf(checks.Err() == nil))
 		s.Gauge("dcann_gate_warnings", "Warnings that /readyz gives.", float64(len(checks.Warnings())))
 		s.Gauge("dcann_gate_damaged_files", "Files whose content is missing or has changed.", float64(g.DamagedCount()))
 		s.Gauge("dcann_gate_rotation_keys_changed", "1 for 72 hours after a change of the provider's rotation keys.",
 			metric.OneIf(g.RotationKeysChanged()))
 
-		if cert := env.Listener.Certificate(); cert != nil {
+		if cert := h.Listener.Certificate(); cert != nil {
 			s.Gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
 				float64(cert.Expires().Unix()))
 		}

@@ -1,4 +1,4 @@
-package gatecmd
+package admin
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -16,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/apps/gate"
-	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -33,8 +32,8 @@ const (
 	readyTimeout = 10 * time.Second
 )
 
-// monitor counts the requests to a gate, and knows whether the gate is ready.
-type monitor struct {
+// Monitor counts the requests to a gate, and knows whether the gate is ready.
+type Monitor struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 	dirs     []string // in which the gate creates files
@@ -49,9 +48,10 @@ type health struct {
 	at       time.Time
 }
 
-func newMonitor(env *orgrole.Env) *monitor {
-	m := &monitor{
-		dirs: []string{env.Service.Data, filepath.Join(env.Service.Data, filesDir), env.Registries.CacheDir()},
+// NewMonitor registers the metrics of requests. dirs are the directories in which the gate creates files.
+func NewMonitor(metrics prometheus.Registerer, dirs ...string) *Monitor {
+	m := &Monitor{
+		dirs: dirs,
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_gate_requests_total",
 			Help: "Requests to the public address, by route, status and the reason of a refusal."},
 			[]string{"route", "code", "reason"}),
@@ -59,18 +59,23 @@ func newMonitor(env *orgrole.Env) *monitor {
 			Help: "Time until the last byte of an answer.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9)}, []string{"route"}),
 	}
 	m.health.Store(&health{reserved: "/" + vault.PathReserved, at: time.Now()})
-	env.Metrics.MustRegister(m.requests, m.seconds)
+	metrics.MustRegister(m.requests, m.seconds)
 	return m
 }
 
-// count implements gate.Config.OnAnswer.
-func (m *monitor) count(route string, status int, reason grant.Reason, took time.Duration) {
+// Count implements gate.Config.OnAnswer.
+func (m *Monitor) Count(route string, status int, reason grant.Reason, took time.Duration) {
 	m.requests.WithLabelValues(route, strconv.Itoa(status), string(reason)).Inc()
 	m.seconds.WithLabelValues(route).Observe(took.Seconds())
 }
 
+// Run looks at the gate regularly, until ctx ends.
+func (m *Monitor) Run(ctx context.Context, g *gate.Gate, log *slog.Logger) {
+	timeutil.Every(ctx, readyEvery, func() { m.look(ctx, g, log) })
+}
+
 // look asks the gate whether it is ready, and logs new warnings.
-func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
+func (m *Monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	asking, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	old := m.health.Load()
@@ -93,31 +98,31 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	}
 }
 
-// checks returns the result of the last look.
-func (m *monitor) checks() readiness.List {
+// Checks returns the result of the last look.
+func (m *Monitor) Checks() readiness.List {
 	last := m.health.Load().checks
-	err := m.stuck()
+	err := m.Stuck()
 	if err == nil && last == nil {
 		err = fmt.Errorf("the gate %w", readiness.ErrStarting)
 	}
 	return append(readiness.List{readiness.Fail.Check("responsive", err)}, last...)
 }
 
-// stuck returns an error if the last look at the gate has not ended in time, as when its disk hangs.
-func (m *monitor) stuck() error {
+// Stuck returns an error if the last look at the gate has not ended in time, as when its disk hangs.
+func (m *Monitor) Stuck() error {
 	if since := time.Since(m.health.Load().at); since > 2*readyTimeout {
 		return fmt.Errorf("the store has not answered for %s", since.Round(time.Second))
 	}
 	return nil
 }
 
-// reserved returns the path of the gate's own routes, where no place can be.
-func (m *monitor) reserved() string { return m.health.Load().reserved }
+// Reserved returns the path of the gate's own routes, where no place can be.
+func (m *Monitor) Reserved() string { return m.health.Load().reserved }
 
-// withOpenAPI adds the route of the OpenAPI file.
-func (m *monitor) withOpenAPI(next http.Handler) http.Handler {
+// WithOpenAPI adds the route of the OpenAPI file.
+func (m *Monitor) WithOpenAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != m.reserved()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
+		if r.URL.Path != m.Reserved()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 			next.ServeHTTP(w, r)
 			return
 		}

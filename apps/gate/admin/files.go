@@ -1,0 +1,40 @@
+package admin
+
+import (
+	"context"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"io"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// listDamaged answers PathDamaged.
+func listDamaged(ctx context.Context, g *gate.Gate, scrub bool, w io.Writer) error {
+	if scrub {
+		if err := g.Scrub(ctx); err != nil {
+			return err
+		}
+	}
+	var all []gate.DamagedFile
+	if err := g.DamagedFiles(ctx, func(f gate.DamagedFile) error { all = append(all, f); return nil }); err != nil {
+		return err
+	}
+	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
+}
+
+// findOrphans answers PathOrphans.
+func findOrphans(ctx context.Context, g *gate.Gate, c Call) ([]gate.Orphan, error) {
+	if c.Quick {
+		small, err := g.Customers().SearchesAtOnce(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !small {
+			return nil, grant.Errorf(vault.Conflict, "the vault is too large for a quick search")
+		}
+	}
+	return g.Orphans(ctx, c.Passport)
+}

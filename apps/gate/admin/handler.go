@@ -1,0 +1,130 @@
+package admin
+
+import (
+	"context"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Handler answers the provider's calls. Whoever can open the socket may make all of them.
+func Handler(g *gate.Gate, backup *Backups) http.Handler {
+	mux := http.NewServeMux()
+	route := func(path string, do func(context.Context, Call, http.ResponseWriter) error) {
+		mux.Handle("POST "+path, answer(func(r *http.Request, c Call, w http.ResponseWriter) error { return do(r.Context(), c, w) }))
+	}
+	reply := func(path string, do func(context.Context, Call) (any, error)) {
+		route(path, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+			result, err := do(ctx, c)
+			if err != nil {
+				return err
+			}
+			return adminrpc.Reply(w, result)
+		})
+	}
+	change := func(path string, do func(context.Context, Call) error) {
+		reply(path, func(ctx context.Context, c Call) (any, error) { return c, do(ctx, c) })
+	}
+
+	customerRoutes(g.Customers(), reply)
+	reply(PathAddPlace, func(ctx context.Context, c Call) (any, error) {
+		p, err := g.AddPlace(ctx, c.Passport, c.ID, c.Path)
+		if p.Folder == p.Path {
+			p.Path = c.Path
+			p.Folder = ""
+		}
+		return AddedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
+	})
+	reply(PathOrphans, func(ctx context.Context, c Call) (any, error) { return findOrphans(ctx, g, c) })
+	change(PathRemovePlace, func(ctx context.Context, c Call) error { return g.RemovePlace(ctx, c.Path) })
+	change(PathBlock, func(ctx context.Context, c Call) error { return g.Block(ctx, c.Passport, c.Blocked) })
+	change(PathRemoveFile, func(ctx context.Context, c Call) error { return g.RemoveFile(ctx, c.Path) })
+	change(PathPromote, func(ctx context.Context, _ Call) error { return g.Promote(ctx) })
+	change(PathRotate, func(ctx context.Context, _ Call) error { return g.RotateSecret(ctx) })
+
+	route(PathCustomers, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+		return listCustomers(ctx, g.Customers(), c, w)
+	})
+	route(PathInvitations, func(ctx context.Context, _ Call, w http.ResponseWriter) error {
+		return writeArray(w, func(write func(gate.Invitation) error) error { return g.Customers().EachInvitation(ctx, write) })
+	})
+	route(PathPlaces, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+		return g.Places(ctx, gate.PlaceFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.PlaceInfo) error {
+			line, err := json.Marshal(p)
+			if err == nil {
+				_, err = w.Write(append(line, '\n'))
+			}
+			return err
+		})
+	})
+	route(PathDamaged, func(ctx context.Context, c Call, w http.ResponseWriter) error { return listDamaged(ctx, g, c.Scrub, w) })
+
+	route(PathBackup, backup.serveBackup)
+	mux.Handle("POST "+PathBackup+lastbackup.ComparePath, answer(backup.serveCompare))
+	change(PathBackupDone, func(context.Context, Call) error { return backup.lastBackup.Set(time.Now()) })
+	reply(PathJournal, backup.describeJournal)
+	change(PathJournalDone, func(context.Context, Call) error { return backup.lastJournal.Set(time.Now()) })
+	return mux
+}
+
+// writeArray streams a JSON array of the values that each writes.
+func writeArray[V any](w io.Writer, each func(write func(V) error) error) error {
+	out := jsontext.NewEncoder(w)
+	if err := out.WriteToken(jsontext.BeginArray); err != nil {
+		return err
+	}
+	if err := each(func(v V) error { return json.MarshalEncode(out, v) }); err != nil {
+		return err
+	}
+	return out.WriteToken(jsontext.EndArray)
+}
+
+// logged returns a call without what names a customer or a file, since the log outlives an erase.
+func (c Call) logged(route string) Call {
+	if c.Passport != "" {
+		c.Passport = registry.ID(gate.Alias(c.Passport))
+	}
+	if c.After != "" {
+		c.After = registry.ID(gate.Alias(c.After))
+	}
+	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // the gate's own paths are random
+		c.Path = ""
+	}
+	c.Profile.Label = nil
+	return c
+}
+
+// answer returns a handler that reads a call, and passes it to do, which writes the response.
+func answer(do func(*http.Request, Call, http.ResponseWriter) error) http.Handler {
+	return adminrpc.Stream(adminrpc.StallLimit, func(w http.ResponseWriter, r *http.Request) error {
+		var c Call
+		if err := json.UnmarshalRead(io.LimitReader(r.Body, 64<<10), &c, json.RejectUnknownMembers(true)); err != nil {
+			return grant.Errorf(vault.Invalid,
+				"the gate does not understand this call: use the same version of dcann as the gate: %v", err)
+		}
+		arguments, _ := json.Marshal(c.logged(r.URL.Path)) // it was decoded from JSON
+		service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+
+		w.Header().Set("Trailer", adminrpc.TrailerError)
+		err := do(r, c, w)
+		if reason := grant.ReasonOf(err); reason != "" {
+			service.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
+		} else if err != nil && c.Passport != "" {
+			service.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.Alias(c.Passport))))
+		}
+		return err
+	})
+}
