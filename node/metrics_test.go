@@ -155,12 +155,12 @@ var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 // thousands finds the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestBudgetsTable compares the table of budgets in DESIGN.md with the constants of this package. Packages
+// TestBudgetsTable compares the table of budgets in limits.md with the constants of this package. Packages
 // api and serve have tests for the other rows. It also checks that a node has the metric of each budget from
 // its start. So an operator can set up an alert on it at once.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("DESIGN.md")
+	text, err := os.ReadFile("../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}

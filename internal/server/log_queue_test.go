@@ -29,15 +29,15 @@ func (r *logReader) Write(p []byte) (int, error) {
 
 func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) }
 
-func TestDesignDocStatesLogQueueSize(t *testing.T) {
+func TestManualStatesLogQueueSize(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../node/DESIGN.md")
+	text, err := os.ReadFile("../../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	row := fmt.Sprintf("\n| log lines that wait for the reader of the log | %d MiB | – |", maxQueuedLog>>20)
 	if !strings.Contains(string(text), row) {
-		t.Errorf("node/DESIGN.md does not say %q", row)
+		t.Errorf("docs/reference/limits.md does not say %q", row)
 	}
 }
 

@@ -163,12 +163,12 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 // thousands finds the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestBudgetsTable compares the table of budgets in node/DESIGN.md with the constants of this package. The
+// TestBudgetsTable compares the table of budgets in limits.md with the constants of this package. The
 // first rows are those of package node, which has a test for them.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		text, err := os.ReadFile("../DESIGN.md")
+		text, err := os.ReadFile("../../docs/reference/limits.md")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -204,7 +204,7 @@ func TestBudgetsTable(t *testing.T) {
 
 		for i, row := range rows {
 			if !strings.HasPrefix(row, "| "+want[i]) {
-				t.Errorf("the table in node/DESIGN.md says\n%s\nthe code says\n| %s", row, want[i])
+				t.Errorf("the table in docs/reference/limits.md says\n%s\nthe code says\n| %s", row, want[i])
 			}
 		}
 

@@ -23,8 +23,10 @@ const (
 	Backups = "docs/backups.md"
 	// Containers needs a release and a container engine. The suite containers types its commands.
 	Containers = "docs/guides/containers.md"
-	// Upgrading needs two releases. The suite runbook types its commands, and scripts/release/check.sh those for packages.
+	// Upgrading needs two releases. The suite runbook types its commands.
 	Upgrading = "docs/upgrading.md"
+	// OlderData needs the packages. scripts/release/check-packages.sh types its commands.
+	OlderData = "docs/reference/older-data.md"
 )
 
 // Servers is the heading at which Running leaves the laptop.
@@ -75,7 +77,6 @@ func Procedures(t *testing.T) map[string][]string {
 			found[title] = commands
 		}
 	}
-	delete(found, "From one user to several") // it needs the packages
 	return found
 }
 

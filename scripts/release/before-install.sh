@@ -33,6 +33,6 @@ This release runs each server as its own user. Hand their directories over with 
   rm $list
 
 Also give each server its settings and keys in /etc/dcann, and any other directory that it writes to.
-Then install the package again, and start the servers. See "From one user to several" in docs/upgrading.md.
+Then install the package again, and start the servers. See "From one user to several" in docs/reference/older-data.md.
 END
 exit 1

@@ -20,7 +20,7 @@ export DEBIAN_FRONTEND=noninteractive
 # prepare gives the machines what the page asks for. Their addresses count as public, and exist only between them.
 prepare() {
   printf '1.2.3.11 %s.fr.example\n' n1 zone witness vault wallet >>/etc/hosts
-  printf '%s\n' '1.2.3.12 n2.fr.example' '1.2.3.13 n3.fr.example' >>/etc/hosts
+  printf '%s\n' '1.2.3.12 n2.fr.example' '1.2.3.13 n3.fr.example apps.fr.example' >>/etc/hosts
   : >/etc/apt/sources.list
   mkdir -p /media/{anna,ben,cleo} /root/.ssh
   ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
@@ -201,14 +201,21 @@ check_line() {
   eventually survives n1 'no: without the machine of https://n1.fr.example,'
 }
 
+# check_move lets n3 play the fourth server. That replaces its Caddyfile, so this check comes last.
+check_move() {
+  block "$1" </dev/null
+  eventually on apps dcann health http://127.0.0.1:7431
+  eventually on apps curl -sSf http://127.0.0.1:7440/livez
+  on n1 test ! -e /etc/dcann/gate-key.pem
+}
+
 first_day() {
-  local heading setting server
+  local heading setting server move='Move the vault and the wallet off the voters'
   for server in n1 n2 n3; do eventually on $server true; done
   cd /root/first
   while read -r -u 4 heading; do
-    block "$heading" </dev/null
+    [ "$heading" = "$move" ] || block "$heading" </dev/null
   done 4< <(awk '/^## / { heading = substr($0, 4) } /^```sh$/ { print heading }' $page)
-  [ "$(sort -u $typed | wc -l)" = "$(grep -c '^```sh$' $page)" ]
   cp D/zone/1.root.json .
   while read -r setting; do export "${setting?}"; done < <(grep '^DCANN_' $page)
 
@@ -235,6 +242,8 @@ first_day() {
   check_loss n2 n3
   check_loss n3 n1
   check_line
+  check_move "$move"
+  [ "$(sort -u $typed | wc -l)" = "$(grep -c '^```sh$' $page)" ]
   echo 'the first day ends with a country that works'
 }
 

@@ -288,7 +288,7 @@ check_shared_user() {
   grep -q 'for server in dcann-gate; do' /run/printed
   is_version "$(version_in earlier)"
 
-  page=/root/docs/upgrading.md typed=/dev/null block 'From one user to several'
+  page=/root/docs/reference/older-data.md typed=/dev/null block 'From one user to several'
   all_work
 }
 

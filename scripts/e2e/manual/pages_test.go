@@ -54,7 +54,7 @@ func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
 
 // typedElsewhere are the pages that have a test or a suite of their own.
 var typedElsewhere = slices.Concat(e2e.ProcedurePages,
-	[]string{e2e.Upgrading, e2e.Installing, e2e.Units, e2e.Containers, e2e.FirstDay, e2e.Backups})
+	[]string{e2e.Upgrading, e2e.OlderData, e2e.Installing, e2e.Units, e2e.Containers, e2e.FirstDay, e2e.Backups})
 
 func typePages(t *testing.T, run shell) {
 	t.Parallel()
