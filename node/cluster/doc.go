@@ -19,6 +19,6 @@
 // Calls from other nodes arrive in dispatch.go. All background work is in the packages below internal/: health, handover,
 // membership, publish, maintenance and transport, which build on lifecycle and report.
 //
-// DESIGN.md beside this file has a map of these packages, the rules that keep a crash from losing anything, and the known
+// DESIGN.md beside this file has the rights of these packages, the rules that keep a crash from losing anything, and the known
 // hazards of the Raft library with their guards. Start reading at Cluster.
 package cluster
