@@ -16,7 +16,7 @@ func NewPassportCommand(s *program.Session) *cobra.Command {
 them can change it. For 72 hours, a stronger key can undo a weaker key's changes.
 
 Each change is described before it is signed. In a terminal, the command prompts before it removes
-anything. Without a terminal, or with both --key and the identifier, it only warns.`,
+anything. Without a terminal, such a change needs --yes.`,
 		newListCommand(s), newShowCommand(s), newMoveCommand(s),
 		recordcmd.OptionalDID(recordcmd.NewHistoryCommand(s, "passport")),
 		recordcmd.OptionalDID(recordcmd.NewCheckCommand(s, "passport")))
