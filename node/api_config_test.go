@@ -48,8 +48,8 @@ func TestSettingsReachTheirPackage(t *testing.T) {
 		}
 	}
 
-	for field, value := range reflect.ValueOf(apiConfig).Fields() {
-		if value.Kind() == reflect.Func && value.IsNil() {
+	for _, field := range reflect.VisibleFields(reflect.TypeOf(apiConfig)) {
+		if value := reflect.ValueOf(apiConfig).FieldByIndex(field.Index); value.Kind() == reflect.Func && value.IsNil() {
 			t.Errorf("a node never sets api.Config.%s: set it in apiConfig", field.Name)
 		}
 	}

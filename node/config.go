@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/setting"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -165,7 +165,7 @@ type Config struct {
 
 // The settings that are declared in the packages that use them.
 type (
-	APISettings     = api.Settings
+	APISettings     = lookup.Settings
 	ClusterSettings = cluster.Settings
 )
 

@@ -9,12 +9,12 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/limit"
-	"github.com/dcann/dcann/node/explorer"
-	"github.com/dcann/dcann/node/explorer/apireference"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/explorer"
+	"github.com/dcann/dcann/resolver/explorer/apireference"
 )
 
 // This file sets up the explorer, a web page for looking up records. The page shows only answers whose proofs a resolver

@@ -5,9 +5,9 @@ import (
 
 	"github.com/docker/go-units"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/memory"
 	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/state"
 )
 
@@ -51,8 +51,8 @@ func (c Config) memoryBudgets() memoryBudgets {
 	return memoryBudgets{
 		blockCache:  cmp.Or(c.CacheBytes, fit(state.DefaultCacheBytes, 4)),
 		memTable:    fit(state.DefaultMemTableBytes, 24),
-		answerCache: fit(api.DefaultCacheBytes, 12),
-		requests:    max(minRequestBytes, fit(api.DefaultMemoryBytes, 6)),
+		answerCache: fit(lookup.DefaultCacheBytes, 12),
+		requests:    max(minRequestBytes, fit(lookup.DefaultMemoryBytes, 6)),
 		connections: fit(service.MaxConnections, 256<<10),
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/setting"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -52,7 +52,7 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["erase-within"] = eraseWithin.String()
 	settings["log-host"] = c.logHost()
 	settings["zone"] = outbound.Redact(strings.Join(c.Zone, " "))
-	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, api.NetworkLimit.String)
+	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, lookup.NetworkLimit.String)
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {

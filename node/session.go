@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/service"
@@ -194,9 +195,9 @@ func (n *Node) apiConfig(s *session) api.Config {
 
 		Checks: func() readiness.List { return n.probeChecks(s) },
 		Role:   func() string { return n.role(s) },
-		Voters: func() api.Voters {
+		Voters: func() lookup.Voters {
 			total, lost := s.cluster.LostVoters()
-			return api.Voters{Total: total, Lost: lost, Leaderless: s.cluster.Leaderless()}
+			return lookup.Voters{Total: total, Lost: lost, Leaderless: s.cluster.Leaderless()}
 		},
 	}
 }
@@ -402,10 +403,10 @@ func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p.Detail = errtext.Full(err)
 
 	// Without a session, nothing parses a request of DID Resolution. So the client gets the results of both functions.
-	whole := api.DIDProblem{Problem: p}
+	whole := lookup.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
-		whole.Resolution = api.ResolutionProblem(p)
-		whole.Dereferencing = api.DereferencingProblem(p)
+		whole.Resolution = lookup.ResolutionProblem(p)
+		whole.Dereferencing = lookup.DereferencingProblem(p)
 	}
 	body, err := wire.Encode(whole)
 	if err != nil {

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/resolver"
@@ -96,8 +96,8 @@ func (r *run) start() {
 		return
 	}
 
-	config := api.ResolverConfig{Resolver: r.resolver, NodeTimeout: setting.WithDefaults(resolverserver.Config{}).NodeTimeout}
-	server := rogue.Must(api.NewResolver(api.Config{}, config, slog.New(slog.DiscardHandler)))
+	config := resolverserver.APIConfig{Resolver: r.resolver, NodeTimeout: setting.WithDefaults(resolverserver.Config{}).NodeTimeout}
+	server := rogue.Must(resolverserver.NewAPI(lookup.Config{}, config, slog.New(slog.DiscardHandler)))
 	r.Cleanup(server.Close)
 	r.url = memnet.Serve(r.T, server.Handler()).URL
 	r.client = r.newClient(0)

@@ -2,6 +2,8 @@ package api
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"net/http"
 	"reflect"
@@ -50,7 +52,7 @@ func TestStandardRoutesShowAccreditation(t *testing.T) {
 				}
 			}
 
-			for role := range accreditedSets {
+			for _, role := range []registry.Role{registry.RoleProvider, registry.RoleRecipient, registry.RoleAttestor} {
 				var keys []registry.Key
 				if status == registry.OrgActive && vault.record.HasRole(role) {
 					keys = vault.record.Keys
@@ -166,7 +168,9 @@ func TestNodeDoesNotReportVaultAbroadAsAbsent(t *testing.T) {
 		// A document without metadata has only the header, so its ETag must differ from that of a complete one.
 		for range 3 {
 			a := b.abroad.get(path, "Accept", wire.TypeDID).want(t, http.StatusOK)
-			if a.Header.Get(wire.HeaderIncomplete) != string(registry.ProviderForeign) || a.Header.Get("Etag") == etagOf(a.body, nil) {
+			sum := sha256.Sum256(a.body)
+			ofBodyAlone := fmt.Sprintf(`"%x"`, sum[:16])
+			if a.Header.Get(wire.HeaderIncomplete) != string(registry.ProviderForeign) || a.Header.Get("Etag") == ofBodyAlone {
 				t.Errorf("got the headers %v, want Dcann-Incomplete, and an ETag that covers it", a.Header)
 			}
 		}

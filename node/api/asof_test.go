@@ -5,15 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
@@ -21,24 +17,6 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// The header Dcann-Staleness gives the age of a node's state in whole seconds, rounded up.
-func TestStaleness(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		age   time.Duration
-		known bool
-		want  string
-	}{
-		{0, true, "0"}, {-1, true, "0"}, {1, true, "1"}, {time.Second, true, "1"}, {time.Second + 1, true, "2"},
-		{63 * time.Second, true, "63"}, {63*time.Second + 1, true, "64"}, {48 * time.Hour, true, "172800"},
-		{0, false, wire.StalenessUnknown}, {time.Second, false, wire.StalenessUnknown},
-	} {
-		if got := stalenessValue(c.age, c.known); len(got) != 1 || got[0] != c.want {
-			t.Errorf("age %v, known %v: got %q, want %s", c.age, c.known, got, c.want)
-		}
-	}
-}
 
 // TestReadsReportStaleness checks that every read tells its staleness, measured before anything was looked up,
 // and that no write does.
@@ -169,51 +147,6 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 			p.head, p.seq = op.Name, p.seq+1
 		}
 	})
-}
-
-// TestResponsesHaveContentLength checks that every answer has a Content-Length, from resolveHandlers.send or from
-// net/http, and no more headers than fit into a small map: see resolveHandlers.send.
-func TestResponsesHaveContentLength(t *testing.T) {
-	t.Parallel()
-	for _, vary := range [][]string{nil, valueVaryAccept} {
-		for _, size := range []int{0, 1, 1000, autoLengthBytes - 1, autoLengthBytes, autoLengthBytes + 1, 3 * autoLengthBytes} {
-			a := newRendered(http.StatusOK, valueJSON, vary, make([]byte, size), &state.View{}, 1)
-			headers := 0
-			e := echo.New()
-			e.Any("/", func(c *echo.Context) error {
-				err := new(resolveHandlers).send(c, a, asOf{index: []string{"7"}, staleness: valueUnknown})
-				headers = len(c.Response().Header())
-				return err
-			})
-
-			server := httptest.NewServer(e)
-			for _, method := range []string{http.MethodGet, http.MethodHead} {
-				if size == 0 && method == http.MethodHead {
-					continue // no answer of the server is empty
-				}
-				req, err := http.NewRequestWithContext(t.Context(), method, server.URL, nil)
-				if err != nil {
-					t.Fatal(err)
-				}
-
-				res, err := server.Client().Do(req)
-				if err != nil {
-					t.Fatal(err)
-				}
-
-				body, err := io.ReadAll(res.Body)
-				res.Body.Close()
-				if err != nil || method == http.MethodGet && len(body) != size || res.Header.Get("Content-Length") != strconv.Itoa(size) {
-					t.Errorf("%s of %d bytes, vary %v: got %d bytes with %v, %v, want the whole body and its Content-Length",
-						method, size, vary, len(body), res.Header, err)
-				}
-				if headers > 8 && size <= autoLengthBytes {
-					t.Errorf("%d bytes, vary %v: got %d headers, want at most 8", size, vary, headers)
-				}
-			}
-			server.Close()
-		}
-	}
 }
 
 // TestWriteResponseHasEntryIndex checks that the answer to a write has the index of its entry, even on a node that

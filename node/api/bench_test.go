@@ -21,6 +21,7 @@ import (
 
 	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -186,6 +187,7 @@ func bareHandler(sample answer) http.Handler {
 	e := echo.New()
 	body := sample.body
 	values := map[string][]string{}
+	const autoLengthBytes = 2048 // the longest body for which net/http sets Content-Length itself
 	for name, v := range sample.Header {
 		if name != "Date" && (name != "Content-Length" || len(body) > autoLengthBytes) { // net/http adds them
 			values[name] = v
@@ -282,7 +284,7 @@ func BenchmarkHotResolve(b *testing.B) {
 	ids := createPassports(f, passportCount(10_000))
 	address := strings.TrimPrefix(f.url, "http://")
 	sample := f.get(wire.PathIdentifiers+string(ids[0])).want(b, 200)
-	bare := bareServer(b, sample, serving.HTTPServer(f.echo, f.Server.log))
+	bare := bareServer(b, sample, serving.HTTPServer(f.Echo, f.Server.Log))
 	all := requests(wire.PathIdentifiers+"%s", ids)
 	order := make([]int, 1<<16)
 	z := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.07, 1, uint64(len(ids)-1))
@@ -393,44 +395,25 @@ func BenchmarkHandler(b *testing.B) {
 	}
 }
 
-// BenchmarkRender measures how long it takes to render an answer that is not in the cache, without HTTP.
-func BenchmarkRender(b *testing.B) {
+// BenchmarkRecord measures how long it takes to read the view of an answer that is not in the cache, and to check a cached one.
+func BenchmarkRecord(b *testing.B) {
 	f := newFixture(b, fixtureOptions{})
 	holder, _, _ := f.passportWithProvider("https://vault.example/")
-	v, err := f.store.Record(holder.id)
-	if err != nil {
-		b.Fatal(err)
-	}
+	v := rogue.Must(f.store.Record(holder.id))
 
-	b.Run("state", func(b *testing.B) {
+	b.Run("read", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			_, _ = f.store.Record(holder.id)
 		}
 	})
 
-	buffer := new(renderBuffer)
-	b.Run("record", func(b *testing.B) {
+	b.Run("current", func(b *testing.B) {
 		b.ReportAllocs()
+		records := nodeRecords{f.writes.localState}
 		for b.Loop() {
-			newRendered(200, valueJSON, nil, appendRecord(buffer[:0], v, 1), v, 1)
-		}
-	})
-
-	b.Run("resolution", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			renderResolution(buffer[:0], asResolution, v, 1)
-		}
-	})
-
-	b.Run("cached", func(b *testing.B) {
-		b.ReportAllocs()
-		a := renderResolution(nil, asResolution, v, 1)
-		f.resolves.putCached(holder.id, asResolution, a)
-		for b.Loop() {
-			if _, ok := f.resolves.cached(holder.id, asResolution, false); !ok {
-				b.Fatal("the response is not in the cache after putCached")
+			if !records.Current(&v.Stamp, nil) {
+				b.Fatal("the view is out of date without a write")
 			}
 		}
 	})

@@ -84,12 +84,12 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 		}{
 			{
 				path:        wire.PathBatch,
-				contentType: wire.TypeNDJSON, part: "1\n", whole: "1\n", budget: f.limits.batches,
+				contentType: wire.TypeNDJSON, part: "1\n", whole: "1\n", budget: f.Limits.Batches,
 				share: wire.MaxBatchesPerAddress,
 			},
 			{
 				path:        wire.PathResolve,
-				contentType: wire.TypeJSON, part: `["a",`, whole: `["a"]`, budget: f.limits.resolves,
+				contentType: wire.TypeJSON, part: `["a",`, whole: `["a"]`, budget: f.Limits.Resolves,
 				share: wire.MaxResolvesPerAddress,
 			},
 		} {
@@ -149,6 +149,6 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 				a.conforms(t)
 			}
 		}
-		testkit.Eventually(t, "all budgets are released", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
+		testkit.Eventually(t, "all budgets are released", func() bool { return f.Limits.Batches.Used()+f.Limits.Resolves.Used() == 0 })
 	})
 }

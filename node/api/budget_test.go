@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -47,7 +48,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, other).want(t, http.StatusOK)
 		last.cancel()
 		testkit.Eventually(t, "the place of a stream that ended", func() bool {
-			return running(f.limits.streams) < wire.MaxStreamsPerAddress
+			return running(f.Limits.Streams) < wire.MaxStreamsPerAddress
 		})
 
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
@@ -58,10 +59,10 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			budget                  *limit.Budget
 			maximum                 int
 		}{
-			{path: wire.PathBatch, contentType: wire.TypeNDJSON, body: "1\n", budget: f.limits.batches, maximum: wire.MaxBatchesPerAddress},
+			{path: wire.PathBatch, contentType: wire.TypeNDJSON, body: "1\n", budget: f.Limits.Batches, maximum: wire.MaxBatchesPerAddress},
 			{
 				path:        wire.PathResolve,
-				contentType: wire.TypeJSON, body: "[]", budget: f.limits.resolves, maximum: wire.MaxResolvesPerAddress,
+				contentType: wire.TypeJSON, body: "[]", budget: f.Limits.Resolves, maximum: wire.MaxResolvesPerAddress,
 			},
 		} {
 			post := func(addr string) answer { return f.post(c.path, c.contentType, []byte(c.body), header, addr) }
@@ -146,13 +147,13 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		w, answered := f.startPost(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
-		testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
+		testkit.Eventually(t, "the request", func() bool { return f.Limits.Memory.Used() == lookup.AnnouncedBytes })
 
 		// Block parsing, so that the request stays in flight with its full reservation once the body has come.
-		free := takeAllTokens(f.parseTokens)
+		free := takeAllTokens(f.writes.parseTokens)
 		_, _ = w.Write(p.sign(nil).Bytes())
 		w.Close()
-		testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
+		testkit.Eventually(t, "the body", func() bool { return f.Limits.Memory.Used() == lookup.RequestBytes })
 		free()
 		if a := <-answered; a.Response == nil || a.StatusCode != http.StatusCreated {
 			t.Errorf("got %+v, want status 201", a)
@@ -179,9 +180,9 @@ func TestBudgetsTable(t *testing.T) {
 		want := []string{
 			"requests | – | `requests-per-second`; twice as many at once",
 			"records created | – | `creations-per-hour`",
-			fmt.Sprintf("readings of `/metrics` | – | %d a second, %d at once;", scrapesPerSecond, scrapeBurst),
+			fmt.Sprintf("readings of `/metrics` | – | %d a second, %d at once;", lookup.ScrapesPerSecond, lookup.ScrapeBurst),
 			fmt.Sprintf("memory of requests under way: %d KiB each (%d KiB until its body is there), and what longer bodies and answers take | %d MiB | a quarter of what is free",
-				requestBytes>>10, announcedBytes>>10, DefaultMemoryBytes>>20),
+				lookup.RequestBytes>>10, lookup.AnnouncedBytes>>10, lookup.DefaultMemoryBytes>>20),
 			fmt.Sprintf("streams of events | %d, each for %s at most | %d, and a quarter of what is free",
 				wire.MaxStreams, map[time.Duration]string{time.Hour: "an hour"}[wire.StreamLife], wire.MaxStreamsPerAddress),
 			fmt.Sprintf("batches of operations | – | %d", wire.MaxBatchesPerAddress),
@@ -190,11 +191,11 @@ func TestBudgetsTable(t *testing.T) {
 			fmt.Sprintf("a body that is being sent | at most %.0f s of silence, at least %d KiB a second, at most %.0f min | –",
 				wire.BodySilence.Seconds(), wire.BodyRate>>10, wire.BodyTimeout.Minutes()),
 			fmt.Sprintf("an answer that is being read | at most %.0f s for the next 64 KiB; at least %d KiB a second if the answer is held in memory | –",
-				wire.WriteTimeout.Seconds(), minReadRate>>10),
+				wire.WriteTimeout.Seconds(), lookup.MinReadRate>>10),
 			fmt.Sprintf("a page of a history or of organisations | %d MiB, %d organisations looked at | –", wire.MaxPageBytes>>20, maxExamined),
 			fmt.Sprintf("pages that are being rendered, or wait for that | half the processors render | %d | 429, `Retry-After`; 503 for a page that waits for more than %.0f s",
 				wire.MaxPagesPerAddress, wire.MaxWait.Seconds()),
-			fmt.Sprintf("compressors of long answers | %d MiB each of the memory of requests under way | as there", compressorBytes>>20),
+			fmt.Sprintf("compressors of long answers | %d MiB each of the memory of requests under way | as there", lookup.CompressorBytes>>20),
 			"events and pieces of compressed answers that are being worked on | half as many of each as there are processors | –",
 			"signatures that are being checked | as many as there are processors | –",
 		}
@@ -210,12 +211,12 @@ func TestBudgetsTable(t *testing.T) {
 
 		// The table gives some limits in words, such as "half the processors". Check those on a real server.
 		f := newFixture(t, fixtureOptions{})
-		processors := usableProcessors()
+		processors := lookup.UsableProcessors()
 		for tokens, maximum := range map[chan struct{}]int{
-			f.pageTokens:                 processors / 2,
+			f.PageTokens:                 processors / 2,
 			f.Server.events.renderTokens: processors / 2,
-			f.compressTokens:             processors / 2,
-			f.parseTokens:                processors,
+			f.CompressTokens:             processors / 2,
+			f.writes.parseTokens:         processors,
 		} {
 			if cap(tokens) != max(1, maximum) {
 				t.Errorf("%d tokens on %d processors, want %d", cap(tokens), processors, maximum)
@@ -224,8 +225,8 @@ func TestBudgetsTable(t *testing.T) {
 
 		from := limit.SourceOf(netip.MustParseAddr("192.0.2.1"))
 		now := time.Now()
-		burst := 2 * float64(f.config.RequestsPerSecond)
-		if r := f.limits.requests; r.Take(from, burst, now) != 0 || r.Take(from, 1, now) == 0 {
+		burst := 2 * float64(f.writes.config.RequestsPerSecond)
+		if r := f.Limits.Requests; r.Take(from, burst, now) != 0 || r.Take(from, 1, now) == 0 {
 			t.Errorf("the burst of the request limit is not exactly %v", burst)
 		}
 	})

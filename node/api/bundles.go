@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -23,34 +25,36 @@ const typicalPartBytes = 5 << 10
 var errPageFull = errors.New("the response page has reached its size limit")
 
 // bundles answers POST /v1/bundles.
-func (s proofHandlers) bundles(c *echo.Context) error { return s.serveBundles(c, asNDJSON) }
+func (s proofHandlers) bundles(c *echo.Context) error { return s.serveBundles(c, lookup.AsNDJSON) }
 
 // bundlesAsJSON answers POST /v1/bundles.json.
-func (s proofHandlers) bundlesAsJSON(c *echo.Context) error { return s.serveBundles(c, asPlainJSON) }
+func (s proofHandlers) bundlesAsJSON(c *echo.Context) error {
+	return s.serveBundles(c, lookup.AsPlainJSON)
+}
 
 // serveBundles sends the proofs of several records under one checkpoint. That is expensive, so the response is rendered as a
 // page (pages.go): it waits in a queue, and pauses between steps while the machine is overloaded.
-func (s proofHandlers) serveBundles(c *echo.Context, as format) error {
+func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 	r := c.Request()
-	if err := expectType(r, wire.TypeJSON); err != nil {
+	if err := lookup.ExpectType(r, wire.TypeJSON); err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(r, wire.ParamPolicyFrom, wire.ParamSealed)
+	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamPolicyFrom, wire.ParamSealed)
 	if err != nil {
 		return err
 	}
-	policyFrom, err := optionalUint(q, wire.ParamPolicyFrom)
+	policyFrom, err := lookup.OptionalUint(q, wire.ParamPolicyFrom)
 	if err != nil {
 		return err
 	}
-	sealed, err := parseBool(q, wire.ParamSealed, false)
+	sealed, err := lookup.ParseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err
 	}
 
-	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(r)}
+	memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(r)}
 	defer memory.Release()
-	body, err := s.readBody(c, wire.MaxBundlesBytes, &memory)
+	body, err := s.ReadBody(c, wire.MaxBundlesBytes, &memory)
 	if err != nil {
 		return err
 	}
@@ -62,7 +66,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as format) error {
 	if err := s.config.Unprovable(); err != nil {
 		return err
 	}
-	at, err := s.readBarrier(r.Context(), fresh)
+	at, err := s.ReadBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -71,15 +75,15 @@ func (s proofHandlers) serveBundles(c *echo.Context, as format) error {
 			return err
 		}
 	}
-	at.sealed = s.sealedValue() // the header Dcann-Sealed: the size of the published log
+	at.Sealed = s.sealedValue() // the header Dcann-Sealed: the size of the published log
 
-	return s.page(c, at, noEntryLimit, func(ctx context.Context, p *page) error {
+	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.Page) error {
 		if err := s.renderBundles(ctx, c, p, ids, policyFrom); err != nil {
 			return err
 		}
-		if as == asPlainJSON {
-			p.contentType = valueJSON
-			p.body = bundleListOf(p.body)
+		if as == lookup.AsPlainJSON {
+			p.ContentType = lookup.ValueJSON
+			p.Body = bundleListOf(p.Body)
 		}
 		return nil
 	})
@@ -100,7 +104,7 @@ func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) erro
 
 // parseBundleIDs reads the body. The error's kind is Invalid or TooLarge.
 func parseBundleIDs(body []byte) ([]registry.ID, error) {
-	texts, err := parseIdentifiers(body)
+	texts, err := lookup.ParseIdentifiers(body)
 	if err != nil {
 		return nil, err
 	}
@@ -120,22 +124,22 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
 // policyFrom entries of the policy's history, which the client has already.
-func (s proofHandlers) renderBundles(ctx context.Context, c *echo.Context, p *page, ids []registry.ID, policyFrom uint64) error {
-	p.contentType = valueNDJSON
-	p.body = make([]byte, 0, len(ids)*typicalPartBytes)
+func (s proofHandlers) renderBundles(ctx context.Context, c *echo.Context, p *lookup.Page, ids []registry.ID, policyFrom uint64) error {
+	p.ContentType = lookup.ValueNDJSON
+	p.Body = make([]byte, 0, len(ids)*typicalPartBytes)
 
 	lines := 0
 
 	// The client's rate limit is charged one request for every wire.ScanCost log entries that were read.
 	read := 0
-	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+	defer func() { s.Limits.Charge(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 
-	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {
+	err := s.state.Log().Bundles(ctx, ids, policyFrom, lookup.PageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof has failed or needs more than pageStep entries, so the client has to ask for this record alone
+		case b == nil: // the proof has failed or needs more than PageStep entries, so the client has to ask for this record alone
 			line = []byte("{}")
-			read += pageStep
+			read += lookup.PageStep
 		case b.Record == nil: // the policy
 			s.setConsistencyProof(c, b)
 			line = b.JSON()
@@ -145,19 +149,32 @@ func (s proofHandlers) renderBundles(ctx context.Context, c *echo.Context, p *pa
 			read += max(1, len(b.Record.Entries)+len(b.Strands))
 		}
 
-		if lines > 0 && len(p.body)+len(line) >= wire.MaxPageBytes {
+		if lines > 0 && len(p.Body)+len(line) >= wire.MaxPageBytes {
 			return errPageFull
 		}
-		p.body = append(append(p.body, line...), '\n')
+		p.Body = append(append(p.Body, line...), '\n')
 		lines++
-		if lines%pageStep != 0 {
+		if lines%lookup.PageStep != 0 {
 			return nil
 		}
-		return p.checkIn(ctx)
+		return p.CheckIn(ctx)
 	})
 
 	if err != nil && !errors.Is(err, errPageFull) {
 		return err
 	}
-	return p.checkIn(ctx)
+	return p.CheckIn(ctx)
+}
+
+// bundleListOf converts the answer of POST /v1/bundles into that of POST /v1/bundles.json. The first line is the proof of the
+// registry's policy, and each further line (a "part") the proof of one record.
+func bundleListOf(lines []byte) []byte {
+	policy, parts, _ := bytes.Cut(lines, []byte("\n"))
+
+	body := make([]byte, 0, len(lines)+32)
+	body = append(body, `{"policy":`...)
+	body = append(body, policy...)
+	body = append(body, `,"parts":[`...)
+	body = append(body, lookup.JoinLines(parts)...)
+	return append(body, "]}"...)
 }

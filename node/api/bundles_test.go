@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -30,7 +31,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		moved, _, d := b.home.passportWithProvider("https://b.example/")
 		deactivated, _, _ := b.home.passportWithProvider("https://c.example/")
 		longHistory, _ := b.home.passport()
-		for range pageStep {
+		for range lookup.PageStep {
 			longHistory.update(func(*registry.Record) {})
 		}
 
@@ -50,7 +51,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			t.Fatalf("got %d lines for %d identifiers, want one more than identifiers", len(lines), len(ids))
 		}
 
-		// Each line equals the bundle fetched alone. A history longer than pageStep and an identifier of another country
+		// Each line equals the bundle fetched alone. A history longer than PageStep and an identifier of another country
 		// get an error line instead.
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])

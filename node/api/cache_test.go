@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -154,14 +155,28 @@ func TestNodeDropsOnlyIdleAnswers(t *testing.T) {
 			f.get(wire.RecordPath(popular.id)).want(t, 200)
 		}
 
-		if size := f.resolves.cache.answers.EstimatedSize(); size != 1 {
-			t.Errorf("the cache has %d answers, want only the popular one", size)
-		}
-		const allHits = `dcann_http_rendered_total{result="hit"} 3` + "\n"
-		if !strings.Contains(string(f.get(wire.PathMetrics).body), allHits) {
+		if f.cacheHits() != 3 {
 			t.Error("the popular answer was rendered again")
 		}
+
+		f.get(wire.RecordPath(idle.id)).want(t, 200)
+		if f.cacheHits() != 3 {
+			t.Error("the idle answer was still in the cache")
+		}
 	})
+}
+
+// cacheHits returns how many lookups were answered from the cache of rendered responses.
+func (f *fixture) cacheHits() float64 {
+	for _, family := range rogue.Must(f.Config().Metrics.Gather()) {
+		for _, m := range family.GetMetric() {
+			if family.GetName() == "dcann_http_rendered_total" && m.GetLabel()[0].GetValue() == "hit" {
+				return m.GetCounter().GetValue()
+			}
+		}
+	}
+	f.Fatal("no metric counts the hits")
+	return 0
 }
 
 // TestCacheIsUsed checks that an answer is kept after the second request, and that noCache renders it anew.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
@@ -100,7 +101,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 				}
 			}
 		}
-		testkit.Eventually(t, "all memory given back", func() bool { return f.limits.memory.Used() == 0 })
+		testkit.Eventually(t, "all memory given back", func() bool { return f.Limits.Memory.Used() == 0 })
 
 		// Go's client asks for gzip on its own.
 		c, err := client.New(f.url, client.Options{Transport: memnet.Transport()})
@@ -169,7 +170,7 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 func TestNoMemoryToCompress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, holder := newCompressibleFixture(t, fixtureOptions{api: func(c *Config) { c.MemoryBytes = compressorBytes }})
+		f, holder := newCompressibleFixture(t, fixtureOptions{api: func(c *Config) { c.MemoryBytes = lookup.CompressorBytes }})
 		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if a.Header.Get("Content-Encoding") != "" {
 			t.Errorf("got the headers %v, want no Content-Encoding", a.Header)

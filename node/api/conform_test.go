@@ -136,7 +136,7 @@ func (c *contract) check(a answer) error {
 func (op *operation) checkCaching(a answer) (err error) {
 	tag := a.Header.Get("Etag")
 	cacheControl := a.Header.Get("Cache-Control")
-	if (tag != "") != (cacheControl == valueRevalidate[0]) && cacheControl != "" { // tiles have a lifetime instead
+	if (tag != "") != (cacheControl == "public, no-cache") && cacheControl != "" { // tiles have a lifetime instead
 		err = fmt.Errorf("ETag %q with Cache-Control %q", tag, cacheControl)
 	}
 	_, varies := op.responses[http.StatusOK].headers["Vary"]

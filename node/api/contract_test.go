@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	contractkit "github.com/dcann/dcann/internal/testkit/contract"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -117,6 +119,8 @@ func (p specNode) text() string {
 func (p specNode) isTrue() bool { return p.resolved().value == true }
 
 const contractURL = "https://dcann.org/openapi.yaml"
+
+var openAPI = rogue.Must(os.ReadFile("../../internal/lookup/openapi.yaml"))
 
 // loadContract reads openapi.yaml once for all tests. It returns an error for an invalid schema or reference.
 var loadContract = sync.OnceValues(func() (*contract, error) {

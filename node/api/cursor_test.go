@@ -227,7 +227,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	server := httptest.NewServer(serving.HTTPServer(s.echo, s.log).Handler)
+	server := httptest.NewServer(serving.HTTPServer(s.Echo, s.Log).Handler)
 	defer func() {
 		s.Close() // ends the streams, for which server.Close waits
 		server.Close()

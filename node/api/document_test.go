@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -119,18 +118,4 @@ func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 			}
 		}
 	})
-}
-
-// Without the keyring (the nil argument), withoutStolen cannot tell retirement from theft. It then leaves out every
-// retired key, and all keys of an undone version.
-func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
-	t.Parallel()
-	keys := []registry.Key{newKey("old", registry.UseSign), newKey("new", registry.UseSign)}
-	keys[0].Retired = new(int64)
-	if got := withoutStolen(&state.View{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
-		t.Errorf("got %+v, want only the key in use", got)
-	}
-	if got := withoutStolen(&state.View{Keys: keys, Undone: true}, nil); len(got) != 0 {
-		t.Errorf("got %+v, want no key in an undone version", got)
-	}
 }

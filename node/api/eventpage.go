@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -107,20 +108,20 @@ func (s *eventHandlers) journalState() journalState {
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
 		<-s.renderTokens
-		s.renderingStreams.Add(-1)
+		s.RenderingStreams.Add(-1)
 	}()
 
 	began := time.Now()
 	from := s.journalState()
 	end := s.state.NextPosition()
 	if page := s.cachedPage(want); page != nil {
-		s.throttle.pauseAfter(began.Add(-page.took)) // sending a page costs about as much as rendering it
+		s.Throttle.PauseAfter(began.Add(-page.took)) // sending a page costs about as much as rendering it
 		return page, nil
 	}
 
-	defer s.throttle.pauseAfter(began)
-	buf := buffers.Get().(*[]byte)
-	defer putBuffer(buf)
+	defer s.Throttle.PauseAfter(began)
+	buf := lookup.TakeBuffer()
+	defer lookup.PutBuffer(buf)
 	page := &eventPage{next: want.after, end: end}
 	if err := s.appendEvents(buf, want, page); err != nil {
 		return nil, err
@@ -194,8 +195,8 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	dst = strconv.AppendUint(dst, e.Position, 10)
 	dst = append(dst, `,"cursor":"`...)
 	dst = append(cursor.Append(dst), '"')
-	dst = appendMember(dst, "type", kind)
-	dst = appendTime(dst, "time", e.Time)
+	dst = lookup.AppendMember(dst, "type", kind)
+	dst = lookup.AppendTime(dst, "time", e.Time)
 
 	// The same two fields of an entry have other names in a seal: the root hash, and the epoch.
 	subject := "subject"
@@ -204,9 +205,9 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 		subject = "root"
 		seq = "epoch"
 	}
-	dst = append(appendName(dst, subject), '"')
+	dst = append(lookup.AppendName(dst, subject), '"')
 	dst = append(hex.AppendEncode(dst, e.Subject[:]), '"')
-	dst = appendUint(dst, seq, e.Seq)
+	dst = lookup.AppendUint(dst, seq, e.Seq)
 
 	dst, err := appendEventObject(dst, e)
 	dst = append(dst, '}', '\n')
@@ -220,22 +221,22 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 // the signed object. For a change of status, the object is the status statement or the operation that caused it.
 func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
 	if e.ID != "" {
-		dst = appendMember(dst, "id", e.ID)
+		dst = lookup.AppendMember(dst, "id", e.ID)
 	}
 	if len(e.Object) == 0 {
 		return dst, nil
 	}
 	if e.Type == registry.EntryZone {
-		return append(appendName(dst, "zone"), e.Object...), nil // JSON already, unlike the objects below
+		return append(lookup.AppendName(dst, "zone"), e.Object...), nil // JSON already, unlike the objects below
 	}
 
 	msg, err := jws.Parse(e.Object, registry.MaxOperation)
 	if err != nil {
 		return dst, err
 	}
-	dst = appendMember(dst, "op", msg.Name())
+	dst = lookup.AppendMember(dst, "op", msg.Name())
 	if msg.Header().Typ == registry.TypOperation { // an operation is an SD-JWT, which ends in ~
-		return appendMember(dst, "operation", string(e.Object)+"~"), nil
+		return lookup.AppendMember(dst, "operation", string(e.Object)+"~"), nil
 	}
-	return appendMember(dst, "statement", string(e.Object)), nil
+	return lookup.AppendMember(dst, "statement", string(e.Object)), nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -25,7 +26,7 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 // A comment in the body has the problem's detail. It returns nil if r is not from an EventSource, or if problem is permanent.
 func ComeAgain(r *http.Request, problem wire.Problem) []byte {
 	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
-	if !temporary || r.URL.Path != wire.PathEvents || !acceptsEvents(r.Header["Accept"]) {
+	if !temporary || r.URL.Path != wire.PathEvents || !lookup.AcceptsEvents(r.Header["Accept"]) {
 		return nil
 	}
 	body := appendRetry(nil, time.Duration(problem.RetryAfter)*time.Second+reconnectDelay())

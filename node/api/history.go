@@ -6,6 +6,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -19,11 +20,11 @@ type recordHandlers struct{ *localState }
 // includes operations that a key recovery has undone.
 func (s recordHandlers) history(c *echo.Context) error {
 	r := c.Request()
-	id, err := idParam(c)
+	id, err := lookup.IDParam(c)
 	if err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(r, wire.ParamAfter, wire.ParamLimit)
+	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamAfter, wire.ParamLimit)
 	if err != nil {
 		return err
 	}
@@ -32,64 +33,64 @@ func (s recordHandlers) history(c *echo.Context) error {
 		return err
 	}
 
-	at, err := s.readBarrier(r.Context(), fresh)
+	at, err := s.ReadBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
 	if s.state.Policy() == nil {
 		return s.noPolicy()
 	}
-	return s.page(c, at, limit, func(ctx context.Context, p *page) error { return s.renderHistory(ctx, p, id, after) })
+	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.Page) error { return s.renderHistory(ctx, p, id, after) })
 }
 
 func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 	if q.Has(wire.ParamAfter) {
-		n, err := parseUint(q, wire.ParamAfter)
+		n, err := lookup.ParseUint(q, wire.ParamAfter)
 		if err != nil {
 			return nil, 0, err
 		}
 		after = &n
 	}
-	limit, err = limitOf(q, wire.DefaultPage, wire.MaxPage)
+	limit, err = lookup.ParseLimit(q, wire.DefaultPage, wire.MaxPage)
 	return after, limit, err
 }
 
 // renderHistory writes wire.History: the operations whose sequence number is above *after, or all if after is nil. It reads
 // them in steps of p.next() operations, until the page is full.
-func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
-	p.body = append(p.body, `{"operations":[`...)
+func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id registry.ID, after *uint64) error {
+	p.Body = append(p.Body, `{"operations":[`...)
 	more := true
 	first := true
-	pageSize := p.left
+	pageSize := p.Left
 	defer func() { // charge the client's rate limit for the work, even if the client has disconnected
-		written := pageSize - p.left
-		s.limits.charge(p.memory.From, written/wire.ScanCost)
+		written := pageSize - p.Left
+		s.Limits.Charge(p.Memory.From, written/wire.ScanCost)
 	}()
 
-	for more && p.next() > 0 {
+	for more && p.NextStep() > 0 {
 		var entries []state.HistoryEntry
 		var err error
-		if entries, more, err = s.state.History(id, after, p.next()); err != nil {
+		if entries, more, err = s.state.History(id, after, p.NextStep()); err != nil {
 			return err
 		}
 		for i := range entries {
 			if !first {
-				p.body = append(p.body, ',')
+				p.Body = append(p.Body, ',')
 			}
 			first = false
-			p.body = appendJSON(p.body, historyEntry(&entries[i]))
+			p.Body = lookup.AppendJSON(p.Body, historyEntry(&entries[i]))
 			after = &entries[i].Seq
 		}
-		if err := p.endStep(ctx, len(entries)); err != nil {
+		if err := p.EndStep(ctx, len(entries)); err != nil {
 			return err
 		}
 	}
 
-	p.body = append(p.body, ']')
+	p.Body = append(p.Body, ']')
 	if more {
-		p.body = appendUint(p.body, "next", *after)
+		p.Body = lookup.AppendUint(p.Body, "next", *after)
 	}
-	p.body = append(p.body, '}')
+	p.Body = append(p.Body, '}')
 	return nil
 }
 

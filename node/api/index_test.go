@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
@@ -32,15 +32,15 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		for _, c := range []struct {
-			voters Voters
+			voters lookup.Voters
 			banner string
 		}{
-			{Voters{Total: 3}, ""},
-			{Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached."},
-			{Voters{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node."},
-			{Voters{Total: 3, Leaderless: true}, "Writes have stopped at this node."},
+			{lookup.Voters{Total: 3}, ""},
+			{lookup.Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached."},
+			{lookup.Voters{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node."},
+			{lookup.Voters{Total: 3, Leaderless: true}, "Writes have stopped at this node."},
 		} {
-			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() Voters { return c.voters } }})
+			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() lookup.Voters { return c.voters } }})
 			var banner []byte
 			if match := regexp.MustCompile(`role="note"><p><b>(.*)</b>`).FindSubmatch(f.get("/").body); match != nil {
 				banner = match[1]
@@ -50,20 +50,6 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestHomePageGivesEachReasonItsOwnLine(t *testing.T) {
-	var page strings.Builder
-	reasons := []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"}
-	health := readiness.List{readiness.Fail.Texts("reads", reasons...)}.Report(readiness.Server{})
-	if err := indexTemplate.Execute(&page, indexPage{Health: health}); err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range reasons {
-		if !strings.Contains(page.String(), "<bdi>"+line+"</bdi></p>") {
-			t.Errorf("no line %q in\n%s", line, &page)
-		}
-	}
 }
 
 func TestHomePageExampleIsValidAndAbsent(t *testing.T) {

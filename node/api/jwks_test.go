@@ -14,7 +14,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -134,12 +133,4 @@ func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 		etag := b.home.get(jwksPath(alice.id)).Header.Get("Etag")
 		b.home.get(jwksPath(alice.id), "If-None-Match", etag).want(t, http.StatusNotModified)
 	})
-}
-
-func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
-	t.Parallel()
-	_, err := renderJWKSet(nil, &state.View{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
-	if p := wire.ProblemOf(err); p.Status != http.StatusMisdirectedRequest || p.Country != "xb" {
-		t.Errorf("got %+v, want 421 with the country", p)
-	}
 }

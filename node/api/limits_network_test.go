@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -37,7 +38,7 @@ func TestCreationsByNetwork(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 			c.CreationsPerHour = 2
-			c.CreationsByNetwork = []NetworkLimit{
+			c.CreationsByNetwork = []lookup.NetworkLimit{
 				{netip.MustParsePrefix("192.0.2.0/24"), 4},
 				{netip.MustParsePrefix("192.0.2.128/25"), 1},
 				{netip.MustParsePrefix("2001:db8:1::/48"), 3},
@@ -72,7 +73,7 @@ func TestCreationsByNetwork(t *testing.T) {
 		if got := fmt.Sprintf("%+v", f.Limited()); got != want {
 			t.Errorf("at their limits:\ngot  %s\nwant %s", got, want)
 		}
-		if later := f.limits.creations.Exhausted(time.Now().Add(time.Hour)); len(later) > 0 {
+		if later := f.Limits.Creations.Exhausted(time.Now().Add(time.Hour)); len(later) > 0 {
 			t.Errorf("an hour later, %v are still at their limits", later)
 		}
 

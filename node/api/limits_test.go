@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -106,7 +107,7 @@ func TestScrapesAreLimited(t *testing.T) {
 			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
 		}
 		scrape("192.0.2.1").want(t, http.StatusOK)
-		f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapeBurst, time.Now()) // uses up the allowance
+		f.Limits.Scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*lookup.ScrapeBurst, time.Now()) // uses up the allowance
 		scrape("192.0.2.1").problem(t, registry.Quota)
 		scrape("192.0.2.2").want(t, http.StatusOK)
 	})

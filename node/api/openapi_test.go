@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -45,11 +46,9 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 			}
 		}
 
-		for _, r := range f.routes {
-			for _, m := range r.methods {
-				if m != http.MethodHead {
-					got = append(got, m+" "+pathTemplate(strings.NewReplacer(":did", "x", "*", "x").Replace(r.name)))
-				}
+		for _, r := range f.Echo.Router().Routes() {
+			if r.Method != http.MethodHead && r.Method != http.MethodOptions {
+				got = append(got, r.Method+" "+pathTemplate(strings.NewReplacer(":did", "x", "*", "x").Replace(r.Path)))
 			}
 		}
 
@@ -147,11 +146,11 @@ func TestOpenAPILimits(t *testing.T) {
 	}{
 		{file.at("info"), []string{
 			fmt.Sprintf("more than %d KiB", wire.MaxHeaderBytes>>10),
-			fmt.Sprintf("less than %d KiB are never compressed", minCompressBytes>>10),
+			fmt.Sprintf("less than %d KiB are never compressed", lookup.MinCompressBytes>>10),
 			"more than " + seconds(wire.HeaderTimeout) + " to send the request headers",
 			"idle for " + minutes(wire.IdleTimeout),
 			seconds(wire.WriteTimeout) + " to read the next 64 KiB",
-			fmt.Sprintf("less than %d KiB a second", minReadRate>>10),
+			fmt.Sprintf("less than %d KiB a second", lookup.MinReadRate>>10),
 			"within " + seconds(wire.AnswerTimeout),
 			"at most " + seconds(wire.MaxWait),
 			"stalls for " + seconds(wire.BodySilence),
@@ -164,7 +163,7 @@ func TestOpenAPILimits(t *testing.T) {
 			fmt.Sprintf("%d batches of operations", wire.MaxBatchesPerAddress),
 			fmt.Sprintf("%d batch lookups", wire.MaxResolvesPerAddress),
 			fmt.Sprintf("%d pages of histories or organisations", wire.MaxPagesPerAddress),
-			fmt.Sprintf("metrics %d times a second", scrapesPerSecond),
+			fmt.Sprintf("metrics %d times a second", lookup.ScrapesPerSecond),
 			fmt.Sprintf("serves %d streams", wire.MaxStreams),
 			fmt.Sprintf("about %d MiB", wire.MaxPageBytes>>20),
 			"more than " + seconds(wire.MaxStaleness) + " ago",
@@ -176,7 +175,7 @@ func TestOpenAPILimits(t *testing.T) {
 		{file.at("components", "parameters", "minIndex"), []string{"at most " + seconds(wire.MaxWait)}},
 		{did.at("get"), []string{fmt.Sprintf("at most %d bytes", wire.MaxDIDURL)}},
 		{did.at("post", "requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxOptions>>10)}},
-		{bundles, []string{fmt.Sprintf("more than %d entries", pageStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
+		{bundles, []string{fmt.Sprintf("more than %d entries", lookup.PageStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
 		{bundles.at("requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxBundlesBytes>>10)}},
 		{batch, []string{fmt.Sprintf("At most %d MiB", wire.MaxResolveBytes>>20)}},
 		{file.at("paths", wire.PathBatch, "post", "requestBody"), []string{

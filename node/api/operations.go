@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -29,18 +30,18 @@ type writeHandlers struct {
 
 func newWriteHandlers(local *localState) *writeHandlers {
 	lines := linesInFlight(local.config.MemoryBytes)
-	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: longWorkTokens()}
+	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: lookup.LongWorkTokens()}
 }
 
 // submission returns the handler for one type of signed object. If the query has sealed=true, the handler responds only when a
 // published checkpoint of the transparency log covers the write.
 func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	return func(c *echo.Context) error {
-		q, err := query(c.Request(), wire.ParamSealed)
+		q, err := lookup.ParseQuery(c.Request(), wire.ParamSealed)
 		if err != nil {
 			return err
 		}
-		sealed, err := parseBool(q, wire.ParamSealed, false)
+		sealed, err := lookup.ParseBool(q, wire.ParamSealed, false)
 		if err != nil {
 			return err
 		}
@@ -110,7 +111,7 @@ var withBundle = map[string]state.CommandType{
 // submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
 // because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
-	memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+	memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
 	if err != nil {
@@ -118,7 +119,7 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	}
 
 	kibibytes := len(body) >> 10
-	s.limits.charge(memory.From, kibibytes)
+	s.Limits.Charge(memory.From, kibibytes)
 	if len(body) > wire.MaxOperation {
 		select {
 		case s.bundleTokens <- struct{}{}:
@@ -154,7 +155,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 		return s.cluster.Submit(ctx, object)
 	}
 
-	refund, limitErr := s.limits.creation(r)
+	refund, limitErr := s.Limits.CountCreation(r)
 	if limitErr != nil {
 		return s.overLimit(ctx, op, limitErr)
 	}
@@ -199,7 +200,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	default: // it is invalid for a reason other than the time
 		return state.Result{}, err
 	}
-	s.metrics.limited.WithLabelValues("creations").Inc()
+	s.Refusals("creations").Inc()
 	return state.Result{}, limitErr
 }
 
@@ -215,9 +216,9 @@ func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 	body := appendSubmitted(make([]byte, 0, 256), r)
 
 	h := c.Response().Header()
-	setCommonHeaders(h)
-	h["Content-Type"] = valueJSON
-	h["Cache-Control"] = valueNoStore
+	lookup.SetCommonHeaders(h)
+	h["Content-Type"] = lookup.ValueJSON
+	h["Cache-Control"] = lookup.ValueNoStore
 	h["Dcann-Index"] = s.writtenValue(cursorOf(r))
 	h[wire.HeaderSealed] = s.sealedValue()
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
@@ -229,9 +230,20 @@ func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 // appendSubmitted writes wire.Submitted.
 func appendSubmitted(dst []byte, r state.Result) []byte {
 	dst = append(dst, `{"id":`...)
-	dst = appendString(dst, r.ID)
-	dst = appendMember(dst, "op", r.Op)
-	dst = appendUint(dst, "seq", r.Seq)
-	dst = appendUint(dst, "position", r.Position)
+	dst = lookup.AppendString(dst, r.ID)
+	dst = lookup.AppendMember(dst, "op", r.Op)
+	dst = lookup.AppendUint(dst, "seq", r.Seq)
+	dst = lookup.AppendUint(dst, "position", r.Position)
 	return append(dst, '}')
+}
+
+// readSigned checks the media type and the HTTP preconditions of a request that carries a signed object, and reads its body.
+func (s *localState) readSigned(c *echo.Context, mediaType string, limit int, memory *limit.Reservation) ([]byte, error) {
+	if err := lookup.ExpectType(c.Request(), mediaType); err != nil {
+		return nil, err
+	}
+	if err := lookup.CheckPreconditions(c.Request()); err != nil {
+		return nil, err
+	}
+	return s.ReadBody(c, limit, memory)
 }

@@ -23,8 +23,8 @@ func TestWriteIsAnnouncedUntilItIsParsed(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.ExpectWrite = expect }})
 		f.passport()
 
-		for range cap(f.parseTokens) {
-			f.parseTokens <- struct{}{}
+		for range cap(f.writes.parseTokens) {
+			f.writes.parseTokens <- struct{}{}
 		}
 		var clients sync.WaitGroup
 		for range 3 {
@@ -40,8 +40,8 @@ func TestWriteIsAnnouncedUntilItIsParsed(t *testing.T) {
 			t.Errorf("%d writes are announced while 3 wait for their check", got)
 		}
 
-		for range cap(f.parseTokens) {
-			<-f.parseTokens
+		for range cap(f.writes.parseTokens) {
+			<-f.writes.parseTokens
 		}
 		clients.Wait()
 		if got := announced.Load(); got != 0 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -32,7 +33,7 @@ const (
 
 // linesInFlight returns the limit for all batches on a node whose requests may hold memoryBytes. It shrinks with that budget.
 func linesInFlight(memoryBytes int64) int64 {
-	lines := maxLinesInFlight * min(memoryBytes, DefaultMemoryBytes) / DefaultMemoryBytes
+	lines := maxLinesInFlight * min(memoryBytes, lookup.DefaultMemoryBytes) / lookup.DefaultMemoryBytes
 	return max(lines, maxLinesPerBatch)
 }
 
@@ -56,57 +57,57 @@ type batchItem struct {
 // The results are written only after the last line was read, because a client may send its whole body before it reads.
 func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	r := c.Request()
-	if _, err := query(r); err != nil {
+	if _, err := lookup.ParseQuery(r); err != nil {
 		return err
 	}
-	if err := expectType(r, wire.TypeNDJSON); err != nil {
+	if err := lookup.ExpectType(r, wire.TypeNDJSON); err != nil {
 		return err
 	}
 	if r.ContentLength > wire.MaxBatchBytes {
 		return registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
 			r.ContentLength, wire.MaxBatchBytes)
 	}
-	if err := checkPreconditions(r); err != nil {
+	if err := lookup.CheckPreconditions(r); err != nil {
 		return err
 	}
 
-	from := s.limits.Source(r)
-	if err := s.limits.batches.Take(from, 1); err != nil {
+	from := s.Limits.Source(r)
+	if err := s.Limits.Batches.Take(from, 1); err != nil {
 		return err
 	}
-	defer s.limits.batches.Give(from, 1)
-	results := limit.Reservation{Of: s.limits.memory, From: from}
+	defer s.Limits.Batches.Give(from, 1)
+	results := limit.Reservation{Of: s.Limits.Memory, From: from}
 	defer results.Release()
 
 	items, err := s.submitLines(c, &results)
 	if err != nil {
-		c.Set(unreadKey, true)
+		c.Set(lookup.UnreadKey, true)
 		if len(items) > 0 {
 			return cause.OutcomeUnknown.Attach(err)
 		}
 		return err
 	}
 
-	w := s.newCompressedStream(c)
-	defer w.close()
-	setCommonHeaders(w.header())
-	w.header()["Content-Type"] = valueNDJSON
-	w.header()["Cache-Control"] = valueNoStore
-	w.header()["Dcann-Index"] = s.writtenValue(highestCursor(items))
+	w := s.NewCompressedStream(c)
+	defer w.Close()
+	lookup.SetCommonHeaders(w.Header())
+	w.Header()["Content-Type"] = lookup.ValueNDJSON
+	w.Header()["Cache-Control"] = lookup.ValueNoStore
+	w.Header()["Dcann-Index"] = s.writtenValue(highestCursor(items))
 
 	const writeBytes = 32 << 10 // lines are collected until they have this length
 	var line []byte
 	for _, item := range items {
-		line = s.appendItem(line, item, requestID(c))
+		line = s.appendItem(line, item, lookup.RequestID(c))
 		if len(line) >= writeBytes {
-			if w.write(line) != nil {
+			if w.Write(line) != nil {
 				return nil // the client has disconnected
 			}
 			line = line[:0]
 		}
 	}
-	if w.write(line) == nil {
-		_ = w.end()
+	if w.Write(line) == nil {
+		_ = w.End()
 	}
 	return nil
 }
@@ -133,7 +134,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 	defer running.Wait()
 
 	r := c.Request()
-	lines := newLineReader(newTimedBody(c, &s.config))
+	lines := newLineReader(s.TimedBody(c))
 	for {
 		text, err := lines.next()
 		if err == io.EOF {
@@ -152,7 +153,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 			}
 		}
 
-		s.limits.charge(results.From, wire.BatchCost)
+		s.Limits.Charge(results.From, wire.BatchCost)
 		window <- struct{}{}
 		item := &batchItem{done: make(chan struct{})}
 		items = append(items, item)
@@ -184,7 +185,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 func batchLine(text []byte) ([]byte, error) {
 	var operation string
 	if err := jws.DecodeJSON(text, &operation); err != nil {
-		return nil, invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
+		return nil, lookup.Invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
 	}
 	return []byte(operation), nil
 }
@@ -211,7 +212,7 @@ func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Ope
 func (s *writeHandlers) submitItem(r *http.Request, item *batchItem, place placeLine, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {
-			item.err = newPanicError(p)
+			item.err = lookup.NewPanicError(p)
 		}
 	}()
 
@@ -243,7 +244,7 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	var problem wire.Problem
 	switch {
 	case item.err != nil:
-		problem = s.lineProblem(request, item.err)
+		problem = s.LineProblem(request, item.err)
 		status = problem.Status
 	case item.result.Known: // the operation had been accepted earlier
 		status = http.StatusOK
@@ -252,15 +253,15 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	dst = append(dst, `{"status":`...)
 	dst = strconv.AppendInt(dst, int64(status), 10)
 	if item.result.ID != "" {
-		dst = appendMember(dst, "id", item.result.ID)
-		dst = appendMember(dst, "op", item.result.Op)
+		dst = lookup.AppendMember(dst, "id", item.result.ID)
+		dst = lookup.AppendMember(dst, "op", item.result.Op)
 	}
 	if item.err != nil {
-		dst = appendProblem(appendName(dst, "problem"), problem)
+		dst = lookup.AppendProblem(lookup.AppendName(dst, "problem"), problem)
 	} else {
-		dst = appendUint(dst, "seq", item.result.Seq)
-		dst = appendUint(dst, "position", item.result.Position)
-		dst = appendUint(dst, "index", item.result.Index)
+		dst = lookup.AppendUint(dst, "seq", item.result.Seq)
+		dst = lookup.AppendUint(dst, "position", item.result.Position)
+		dst = lookup.AppendUint(dst, "index", item.result.Index)
 	}
 	return append(dst, '}', '\n')
 }
@@ -291,7 +292,7 @@ func (l *lineReader) next() ([]byte, error) {
 		case errors.Is(err, bufio.ErrBufferFull), len(bytes.TrimRight(line, "\r\n")) > wire.MaxBatchLine:
 			return nil, registry.Errorf(registry.TooLarge, "line %d has more than %d bytes", l.number, wire.MaxBatchLine)
 		case err != nil && err != io.EOF:
-			return nil, bodyReadError(err)
+			return nil, lookup.BodyReadError(err)
 		}
 
 		line = bytes.TrimRight(line, "\r\n")

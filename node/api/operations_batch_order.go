@@ -1,6 +1,8 @@
 package api
 
-import "github.com/dcann/dcann/registry"
+import (
+	"github.com/dcann/dcann/registry"
+)
 
 // lineOrder finds the preceding line of a batch for each identifier. A line's identifier is known only when it has been parsed,
 // and lines are parsed in parallel. So each line waits until the one before it has been placed.

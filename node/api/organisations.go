@@ -7,15 +7,19 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// maxExamined ends a page of organisations after this many were examined.
+const maxExamined = 4096
+
 // organisations answers GET /v1/organisations.
 func (s recordHandlers) organisations(c *echo.Context) error {
 	r := c.Request()
-	q, fresh, err := readQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,
+	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,
 		wire.ParamStatus, wire.ParamOrder, wire.ParamAfter, wire.ParamLimit)
 	if err != nil {
 		return err
@@ -25,24 +29,24 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 		return err
 	}
 
-	at, err := s.readBarrier(r.Context(), fresh)
+	at, err := s.ReadBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
-	return s.page(c, at, want.Limit, func(ctx context.Context, p *page) error { return s.renderOrganisations(ctx, p, want) })
+	return s.ServePage(c, at, want.Limit, func(ctx context.Context, p *lookup.Page) error { return s.renderOrganisations(ctx, p, want) })
 }
 
 // renderOrganisations writes wire.OrganisationPage. It searches in steps of p.next() results, until the page is full, the list
 // ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined organisations,
 // because a search with few matches is work too.
-func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want state.OrganisationQuery) error {
-	p.body = append(p.body, `{"organisations":[`...)
-	now := s.now()
+func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page, want state.OrganisationQuery) error {
+	p.Body = append(p.Body, `{"organisations":[`...)
+	now := s.Now()
 	examined := 0
 	first := true
-	defer func() { s.limits.charge(p.memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
+	defer func() { s.Limits.Charge(p.Memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
 
-	for want.Limit = p.next(); want.Limit > 0 && examined < maxExamined; want.Limit = p.next() {
+	for want.Limit = p.NextStep(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextStep() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {
 			return err
@@ -56,13 +60,13 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 		views = slices.DeleteFunc(views, s.withholds)
 		for _, v := range views {
 			if !first {
-				p.body = append(p.body, ',')
+				p.Body = append(p.Body, ',')
 			}
 			first = false
-			p.body = appendRecord(p.body, v, now)
+			p.Body = lookup.AppendRecord(p.Body, v, now)
 		}
 
-		if err := p.endStep(ctx, len(views)); err != nil {
+		if err := p.EndStep(ctx, len(views)); err != nil {
 			return err
 		}
 		want.After = next
@@ -71,11 +75,11 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 		}
 	}
 
-	p.body = append(p.body, ']')
+	p.Body = append(p.Body, ']')
 	if want.After != "" {
-		p.body = appendMember(p.body, "next", want.After)
+		p.Body = lookup.AppendMember(p.Body, "next", want.After)
 	}
-	p.body = append(p.body, '}')
+	p.Body = append(p.Body, '}')
 	return nil
 }
 
@@ -88,28 +92,28 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 
 	for name := range q {
 		if q.Get(name) == "" {
-			return want, invalid("query parameter %s is empty: give it a value or omit it", name)
+			return want, lookup.Invalid("query parameter %s is empty: give it a value or omit it", name)
 		}
 	}
 	switch want.Role {
 	case "", registry.RoleProvider, registry.RoleRecipient, registry.RoleAttestor:
 	default:
-		return want, invalid("role %.20q: expected provider, recipient or attestor", want.Role)
+		return want, lookup.Invalid("role %.20q: expected provider, recipient or attestor", want.Role)
 	}
 	switch want.Status {
 	case "", registry.OrgPending, registry.OrgActive, registry.OrgSuspended, registry.OrgRevoked:
 	default:
-		return want, invalid("status %.20q: expected pending, active, suspended or revoked", want.Status)
+		return want, lookup.Invalid("status %.20q: expected pending, active, suspended or revoked", want.Status)
 	}
 
 	want.ByName = q.Has(wire.ParamOrder)
 	if want.ByName && q.Get(wire.ParamOrder) != wire.ParamName {
-		return want, invalid("order %.20q: expected name", q.Get(wire.ParamOrder))
+		return want, lookup.Invalid("order %.20q: expected name", q.Get(wire.ParamOrder))
 	}
 	if len(want.Name) > registry.MaxName {
-		return want, invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
+		return want, lookup.Invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
 	}
 	var err error
-	want.Limit, err = limitOf(q, wire.DefaultPage, wire.MaxPage)
+	want.Limit, err = lookup.ParseLimit(q, wire.DefaultPage, wire.MaxPage)
 	return want, err
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -14,7 +15,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/limit"
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/node/state"
@@ -69,7 +72,7 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 		pages, seqs := 0, []uint64{}
 		for after := (*uint64)(nil); ; pages++ {
 			a := f.get(wire.HistoryPath(id, after, wire.MaxPage)).want(t, http.StatusOK)
-			if most := wire.MaxPageBytes + pageStep*(wire.MaxOperation+1024); len(a.body) > most {
+			if most := wire.MaxPageBytes + lookup.PageStep*(wire.MaxOperation+1024); len(a.body) > most {
 				t.Errorf("a page has %d bytes, want at most %d", len(a.body), most)
 			}
 
@@ -97,13 +100,13 @@ func TestOrganisationsInSteps(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		const n = 2*pageStep + 3
+		const n = 2*lookup.PageStep + 3
 		for i := range n {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
 		}
 
 		// The table maps a page's limit to the number of pages that the n organisations fill.
-		for limit, pages := range map[int]int{wire.MaxPage: 1, pageStep + 2: 2, 5: 7} {
+		for limit, pages := range map[int]int{wire.MaxPage: 1, lookup.PageStep + 2: 2, 5: 7} {
 			seen := map[registry.ID]bool{}
 			q := wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
 			for got := 1; ; got++ {
@@ -124,14 +127,17 @@ func TestOrganisationsInSteps(t *testing.T) {
 
 		// A cancelled request stops after the first step.
 		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		p := &page{
-			memory: limit.Reservation{Of: f.limits.memory, From: limit.Source{Exempt: true}},
-			left:   wire.MaxPage, throttle: &f.throttle,
-		}
-		err := recordHandlers{f.writes.localState}.renderOrganisations(ctx, p, state.OrganisationQuery{})
-		if !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
-			t.Errorf("cancelled request: got %d entries and %v, want %d and context.Canceled", wire.MaxPage-p.left, err, pageStep)
+		defer cancel()
+		c := echo.New().NewContext(httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil), httptest.NewRecorder())
+		var rendered int
+		err := f.ServePage(c, lookup.AsOf{}, wire.MaxPage, func(ctx context.Context, p *lookup.Page) error {
+			cancel()
+			err := recordHandlers{f.writes.localState}.renderOrganisations(ctx, p, state.OrganisationQuery{})
+			rendered = wire.MaxPage - p.Left
+			return err
+		})
+		if !errors.Is(err, context.Canceled) || rendered != lookup.PageStep {
+			t.Errorf("cancelled request: got %d entries and %v, want %d and context.Canceled", rendered, err, lookup.PageStep)
 		}
 	})
 }
@@ -167,7 +173,7 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 
 		id, _ := f.longHistory()
 		path := wire.HistoryPath(id, nil, wire.MaxPage)
-		b := f.limits.memory
+		b := f.Limits.Memory
 
 		// One address asks for eleven large pages, and reads none. It may hold a quarter of the budget.
 		first := f.requestWithoutReading(path, "192.0.2.1")
@@ -245,7 +251,7 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 			}
 		}
 
-		if held := heldBy(f.limits.memory, "192.0.2.1"); refused == 0 || held > memory/4 {
+		if held := heldBy(f.Limits.Memory, "192.0.2.1"); refused == 0 || held > memory/4 {
 			t.Errorf("%d of 10 were refused and %d bytes of %d are held, want a refusal and at most a quarter", refused, held, memory)
 		}
 	})

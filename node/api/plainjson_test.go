@@ -40,7 +40,7 @@ func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 			},
 			"resolver": func(path string, ids []registry.ID) answer { return b.askResolver(t, path, ids...) },
 		} {
-			for _, ids := range [][]registry.ID{{}, some[:1], slices.Repeat(some, chunkSize)} { // the last takes several writes
+			for _, ids := range [][]registry.ID{{}, some[:1], slices.Repeat(some, 32)} { // the last takes several writes
 				var elements []jsontext.Value
 				decode(t, post(wire.PathResolve+wire.SuffixJSON, ids).want(t, http.StatusOK).body, &elements)
 				lines := post(wire.PathResolve, ids).want(t, http.StatusOK)

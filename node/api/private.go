@@ -5,6 +5,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -20,15 +21,15 @@ const paramEarlier = "earlier"
 // private answers POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
 // non-public ones. The body is a request that she has signed (registry.Ask). The response is never cached.
 func (s recordHandlers) private(c *echo.Context) error {
-	id, err := idParam(c)
+	id, err := lookup.IDParam(c)
 	if err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(c.Request(), paramEarlier)
+	q, fresh, err := lookup.ParseReadQuery(c.Request(), paramEarlier)
 	if err != nil {
 		return err
 	}
-	earlier, err := parseBool(q, paramEarlier, false)
+	earlier, err := lookup.ParseBool(q, paramEarlier, false)
 	if err != nil {
 		return err
 	}
@@ -38,10 +39,10 @@ func (s recordHandlers) private(c *echo.Context) error {
 		return err
 	}
 	if ask.Iss != id {
-		return invalid("the signed request's issuer (iss) is %s: expected the identifier in the path, %s", ask.Iss, id)
+		return lookup.Invalid("the signed request's issuer (iss) is %s: expected the identifier in the path, %s", ask.Iss, id)
 	}
 
-	at, err := s.readBarrier(c.Request().Context(), fresh)
+	at, err := s.ReadBarrier(c.Request().Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -53,17 +54,17 @@ func (s recordHandlers) private(c *echo.Context) error {
 	// goes back, and so can be far ahead of the holder's clock.
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
-		return at.markNotFound(c, err)
+		return at.MarkNotFound(c, err)
 	}
 	if !earlier {
 		v.Earlier = nil
 	}
 
 	h := c.Response().Header()
-	setCommonHeaders(h)
-	at.put(h)
+	lookup.SetCommonHeaders(h)
+	at.Put(h)
 	h.Set("Cache-Control", "private, no-store")
-	return c.Blob(http.StatusOK, wire.TypeJSON, appendRecordFor(holder, nil, v, s.now()))
+	return c.Blob(http.StatusOK, wire.TypeJSON, lookup.AppendPrivateRecord(nil, v, s.Now()))
 }
 
 // readAsk reads the signed request and verifies its signature, on at most one goroutine for each processor.

@@ -14,6 +14,7 @@ import (
 	"github.com/labstack/echo/v5"
 
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -71,11 +72,11 @@ type proofHandlers struct{ *localState }
 
 // checkpoint answers GET /checkpoint (C2SP tlog-tiles).
 func (s proofHandlers) checkpoint(c *echo.Context) error {
-	_, fresh, err := readQuery(c.Request())
+	_, fresh, err := lookup.ParseReadQuery(c.Request())
 	if err != nil {
 		return err
 	}
-	if _, err := s.readBarrier(c.Request().Context(), fresh); err != nil {
+	if _, err := s.ReadBarrier(c.Request().Context(), fresh); err != nil {
 		return err
 	}
 
@@ -86,22 +87,22 @@ func (s proofHandlers) checkpoint(c *echo.Context) error {
 	if err := checkPrefix(logPrefix(c), p); err != nil {
 		return err
 	}
-	return writeText(c, p.Note)
+	return lookup.WriteText(c, p.Note)
 }
 
 // tile answers GET /tile/… with hashes or entries of the published log. With pending=true, it also serves tiles that no
 // published checkpoint covers yet. An auditor needs these before it cosigns the next checkpoint.
 func (s proofHandlers) tile(c *echo.Context) error {
 	r := c.Request()
-	q, err := query(r, wire.ParamEpoch, wire.ParamPending)
+	q, err := lookup.ParseQuery(r, wire.ParamEpoch, wire.ParamPending)
 	if err != nil {
 		return err
 	}
-	epoch, err := optionalUint(q, wire.ParamEpoch)
+	epoch, err := lookup.OptionalUint(q, wire.ParamEpoch)
 	if err != nil {
 		return err
 	}
-	pending, err := parseBool(q, wire.ParamPending, false)
+	pending, err := lookup.ParseBool(q, wire.ParamPending, false)
 	if err != nil {
 		return err
 	}
@@ -123,7 +124,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 		body, err = s.state.Log().Tile(t)
 		if pending && errors.Is(err, registry.NotFound) {
 			body, err = s.state.Log().PendingTile(t)
-			cacheControl = valueNoStore // no majority has confirmed these hashes yet
+			cacheControl = lookup.ValueNoStore // no majority has confirmed these hashes yet
 		}
 
 		if present := s.state.Timelines().Present().Epoch; epoch != 0 && epoch != present {
@@ -136,11 +137,11 @@ func (s proofHandlers) tile(c *echo.Context) error {
 		return err
 	}
 
-	if err := checkPreconditions(r); err != nil {
+	if err := lookup.CheckPreconditions(r); err != nil {
 		return err
 	}
 	h := c.Response().Header()
-	setCommonHeaders(h)
+	lookup.SetCommonHeaders(h)
 	h["Cache-Control"] = cacheControl
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	_ = c.Blob(http.StatusOK, wire.TypeTile, body) // an error means that the client has disconnected
@@ -149,22 +150,22 @@ func (s proofHandlers) tile(c *echo.Context) error {
 
 // recordBundle answers GET and POST /v1/records/{did}/bundle. For a record that does not exist, the bundle proves its absence.
 func (s proofHandlers) recordBundle(c *echo.Context) error {
-	id, err := idParam(c)
+	id, err := lookup.IDParam(c)
 	if err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(c.Request(), wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed,
+	q, fresh, err := lookup.ParseReadQuery(c.Request(), wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed,
 		wire.ParamHint)
 	if err != nil {
 		return err
 	}
 
-	want, err := bundleQuery(q)
+	want, err := lookup.ParseBundleQuery(q)
 	if err != nil {
 		return err
 	}
 	if c.Request().Method == http.MethodPost {
-		memory := limit.Reservation{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+		memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}
 		defer memory.Release()
 		if want.Disclosures, err = s.readDisclosures(c, &memory); err != nil {
 			return err
@@ -190,7 +191,7 @@ func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservatio
 
 	var body wire.Disclosures
 	if jws.DecodeJSON(text, &body) != nil || body.Disclosures == nil || len(body.Disclosures) > registry.MaxStrands {
-		return nil, invalid(`body: expected {"disclosures":[…]} with at most %d of them`, registry.MaxStrands)
+		return nil, lookup.Invalid(`body: expected {"disclosures":[…]} with at most %d of them`, registry.MaxStrands)
 	}
 	for i, text := range body.Disclosures {
 		d, err := registry.ParseDisclosure(text)
@@ -202,31 +203,15 @@ func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservatio
 	return all, nil
 }
 
-func bundleQuery(q url.Values) (want proof.Query, err error) {
-	if _, err := parseHint(q); err != nil {
-		return want, err
-	}
-	if want.From, err = optionalUint(q, wire.ParamFrom); err != nil {
-		return want, err
-	}
-	if want.PolicyFrom, err = optionalUint(q, wire.ParamPolicyFrom); err != nil {
-		return want, err
-	}
-	if q.Has(wire.ParamVersion) {
-		want.Version, err = registry.ParseOpID(q.Get(wire.ParamVersion))
-	}
-	return want, err
-}
-
 // subjectBundle answers GET /v1/subjects/{subject}/bundle. A subject is the hash that identifies a record or a strand in the log.
 func (s proofHandlers) subjectBundle(c *echo.Context) error {
 	text := c.Param("subject")
 	key, err := hex.DecodeString(text)
 	if err != nil || len(key) != len(merkle.Key{}) || hex.EncodeToString(key) != text {
-		return invalid("subject %.80q: expected 64 hexadecimal digits in lower case", text)
+		return lookup.Invalid("subject %.80q: expected 64 hexadecimal digits in lower case", text)
 	}
 
-	q, fresh, err := readQuery(c.Request(), wire.ParamSealed)
+	q, fresh, err := lookup.ParseReadQuery(c.Request(), wire.ParamSealed)
 	if err != nil {
 		return err
 	}
@@ -245,15 +230,15 @@ type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 // is built again as a page (pages.go), which waits in a queue, and pauses while the machine is overloaded.
 //
 // If the query has sealed=true, bundle first waits until the published log has the size that needed returns.
-func (s proofHandlers) bundle(c *echo.Context, q url.Values, fresh freshness, needed func() (uint64, error), prove prover) error {
-	sealed, err := parseBool(q, wire.ParamSealed, false)
+func (s proofHandlers) bundle(c *echo.Context, q url.Values, fresh lookup.Freshness, needed func() (uint64, error), prove prover) error {
+	sealed, err := lookup.ParseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err
 	}
 	if err := s.config.Unprovable(); err != nil {
 		return err
 	}
-	at, err := s.readBarrier(c.Request().Context(), fresh)
+	at, err := s.ReadBarrier(c.Request().Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -267,49 +252,49 @@ func (s proofHandlers) bundle(c *echo.Context, q url.Values, fresh freshness, ne
 		}
 	}
 
-	at.sealed = s.sealedValue()
+	at.Sealed = s.sealedValue()
 	prove = s.withConsistencyProof(c, prove)
 	body, err := s.shortBundle(c.Request().Context(), prove)
-	if err == nil && len(body) <= requestBytes {
-		return (&page{body: body}).send(c, s.sharedState, at)
+	if err == nil && len(body) <= lookup.RequestBytes {
+		return (&lookup.Page{Body: body}).Send(c, s.Resources, at)
 	}
 	if err != nil && !errors.Is(err, errLongBundle) {
-		return at.markNotFound(c, err)
+		return at.MarkNotFound(c, err)
 	}
 
-	return s.page(c, at, noEntryLimit, func(ctx context.Context, p *page) error {
+	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.Page) error {
 		read := 0
-		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+		defer func() { s.Limits.Charge(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 		b, err := prove(ctx, func() error {
 			read++
-			if read%pageStep != 0 {
+			if read%lookup.PageStep != 0 {
 				return nil
 			}
-			return p.checkIn(ctx)
+			return p.CheckIn(ctx)
 		})
 		if err != nil {
 			return err
 		}
-		p.body = b.JSON()
-		return p.checkIn(ctx)
+		p.Body = b.JSON()
+		return p.CheckIn(ctx)
 	})
 }
 
 var errLongBundle = errors.New("the proof bundle is too long to be built without queueing")
 
-// shortBundle builds a bundle of at most pageStep entries. For a longer one, it returns errLongBundle.
+// shortBundle builds a bundle of at most PageStep entries. For a longer one, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
 	select {
-	case s.workerTokens <- struct{}{}:
+	case s.WorkerTokens <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	defer func() { <-s.workerTokens }()
+	defer func() { <-s.WorkerTokens }()
 
 	read := 0
 	b, err := prove(ctx, func() error {
 		read++
-		if read > pageStep {
+		if read > lookup.PageStep {
 			return errLongBundle
 		}
 		return nil
@@ -347,7 +332,7 @@ func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 		case <-next:
 		case <-ctx.Done():
 			return false
-		case <-s.closed:
+		case <-s.Closed:
 			return false
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -107,7 +108,7 @@ func TestBundles(t *testing.T) {
 	})
 }
 
-// A node renders only a few pages at a time, each with one of pageTokens. A bundle of more than pageStep entries needs
+// A node renders only a few pages at a time, each with one of PageTokens. A bundle of more than PageStep entries needs
 // such a token. A short one is served even while all tokens are taken.
 func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 	t.Parallel()
@@ -115,20 +116,20 @@ func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 		f := newSigningFixture(t)
 		short, _ := f.passport()
 		long, _ := f.passport()
-		for range pageStep {
+		for range lookup.PageStep {
 			long.update(func(*registry.Record) {})
 		}
 
 		trust := f.trust()
-		for range cap(f.pageTokens) {
-			f.pageTokens <- struct{}{}
+		for range cap(f.PageTokens) {
+			f.PageTokens <- struct{}{}
 		}
 
 		f.verifyBundle(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
 		var asked sync.WaitGroup
 		asked.Go(func() { f.verifyBundle(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
-		testkit.Eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
-		<-f.pageTokens
+		testkit.Eventually(t, "the long bundle waits", func() bool { return f.Limits.Pages.Used() == 1 })
+		<-f.PageTokens
 		asked.Wait()
 	})
 }

@@ -3,95 +3,69 @@ package api
 import (
 	"net/http"
 	"net/url"
+	"slices"
+	"time"
 
-	"github.com/labstack/echo/v5"
-
-	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/internal/lookup"
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// record answers GET /v1/records/{did}.
-func (s *resolveHandlers) record(c *echo.Context) error {
-	q, fresh, err := readQuery(c.Request(), wire.ParamHint)
-	if err != nil {
-		return err
-	}
-	return s.serveRecord(c, q, fresh, asRecord, renderRecord)
+// nodeRecords is the Source of a node.
+type nodeRecords struct{ *localState }
+
+func (o nodeRecords) TryBarrier() (lookup.AsOf, bool) {
+	at, err := o.bounded()
+	return at, err == nil
 }
 
-// recordRenderer renders a record in one representation, for the time now. It appends the body to the empty buffer.
-type recordRenderer func(buffer []byte, v *state.View, now registry.Millis) (*rendered, error)
+func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, error) {
+	v, err := o.version(want)
+	if err != nil || !want.ForDocument || v.Organisation == nil {
+		return v, err
+	}
 
-func renderRecord(buffer []byte, v *state.View, now registry.Millis) (*rendered, error) {
-	body := appendRecord(buffer, v, now)
-	return newRendered(http.StatusOK, valueJSON, nil, body, v, now), nil
+	// Reading the keyring (the history of the organisation's keys) is expensive. A stolen key is either retired, or only in
+	// an earlier version. So the newest version (the head) needs no keyring, unless it has retired keys.
+	hasRetired := slices.ContainsFunc(v.Keys, func(k registry.Key) bool { return k.Retired != nil })
+	if v.Version == v.Head && !hasRetired {
+		return v, nil
+	}
+
+	ring, err := o.state.Keyring(v.ID)
+	if err != nil {
+		return nil, err
+	}
+	v.Keys = lookup.WithoutStolen(v, ring)
+	return v, nil
 }
 
-// serveRecord answers with the record that the path names, in the representation as. It first waits until the data is as fresh
-// as the query q requires. It then sends the cached response, or else calls render.
-func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh freshness, as representation, render recordRenderer) error {
-	r := c.Request()
-	did, err := didParam(c)
-	if err != nil {
-		return err
+// version reads the record at the version that want names.
+func (o nodeRecords) version(want lookup.Query) (*view.Record, error) {
+	switch {
+	case o.state.Policy() == nil:
+		return nil, o.noPolicy()
+	case want.Version != "":
+		return o.state.RecordAtVersion(want.ID, want.Version)
+	case want.Time != 0:
+		return o.state.RecordAtTime(want.ID, want.Time)
 	}
-	hint, err := parseHint(q)
-	if err != nil {
-		return err
-	}
-
-	at, err := s.records.readBarrier(r.Context(), fresh)
-	if err != nil {
-		return err
-	}
-	linearizable := fresh.consistency == wire.Linearizable
-	// The cache has only valid identifiers, so did needs no parsing for this lookup.
-	if a, ok := s.cached(registry.ID(did), as, linearizable); ok {
-		s.metrics.hits.Inc()
-		return s.send(c, a, at)
-	}
-
-	id, err := registry.ParseID(did)
-	if err != nil {
-		return err
-	}
-	v, err := s.records.view(r, lookup{id: id, fresh: linearizable, hint: hint, unmarked: as != asRecord, bare: as != asRecord})
-	if err != nil {
-		return at.markNotFound(c, err)
-	}
-	s.metrics.misses.Inc()
-
-	buffer := takeRenderBuffer()
-	defer buffer.release()
-	a, err := render(buffer[:0], v, s.records.now())
-	if err != nil {
-		return err
-	}
-	if s.shouldCache(id, as) {
-		s.putCached(id, as, a)
-	}
-	return s.send(c, a, at)
+	return o.state.Record(want.ID)
 }
 
-// idParam returns the identifier in the path. The error's kind is Invalid.
-func idParam(c *echo.Context) (registry.ID, error) {
-	did, err := didParam(c)
-	if err != nil {
-		return "", err
+// Current implements lookup.Source.
+func (o nodeRecords) Current(stamp *view.Stamp, _ *view.Proof) bool { return o.state.Current(*stamp) }
+
+// BatchHandler implements lookup.Source.
+func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
+	if q.Has(wire.ParamAfter) {
+		return nil, lookup.Invalid("%s: a node has no cursor of changes: send this request to the resolver that gave you the cursor",
+			wire.ParamAfter)
 	}
-	return registry.ParseID(did)
+	return (*lookup.Batch).RenderInChunks, nil
 }
 
-// didParam returns the identifier in the path, decoded.
-func didParam(c *echo.Context) (string, error) {
-	did := c.Param("did")
-	if c.Request().URL.RawPath == "" {
-		return did, nil // echo routed by the decoded path
-	}
-	plain, err := url.PathUnescape(did)
-	if err != nil {
-		return "", invalid("invalid identifier in the path: %.80v", err)
-	}
-	return plain, nil
-}
+// nodeCacheIdleTime is how long a node keeps a response that nobody asks for. Each collection of garbage visits every entry, so an
+// idle one soon costs more than rendering it again. Random lookups in a large registry would fill the whole cache with such entries.
+const nodeCacheIdleTime = 30 * time.Second

@@ -38,7 +38,7 @@ func TestLookupsDoNotOverwriteEachOther(t *testing.T) {
 	}
 }
 
-// shortAndLongAnswers returns bodies by their paths. Some do not fit into a renderBuffer.
+// shortAndLongAnswers returns bodies by their paths. Some do not fit into the 4 KiB of a reused buffer.
 func shortAndLongAnswers(f *fixture) map[string][]byte {
 	var endpoints []string
 	for i := range 4 {
@@ -58,7 +58,7 @@ func shortAndLongAnswers(f *fixture) map[string][]byte {
 			answers[path] = f.get(path).want(f, http.StatusOK).body
 		}
 	}
-	if size := len(answers[wire.RecordPath(long.id)]); size <= len(renderBuffer{}) {
+	if size := len(answers[wire.RecordPath(long.id)]); size <= 4<<10 {
 		f.Fatalf("the long record has only %d bytes", size)
 	}
 	return answers

@@ -491,3 +491,24 @@ func TestDereference(t *testing.T) {
 		expectResolutionError(t, f.get(path+"%23strand-1"), wire.DIDNotFound)
 	})
 }
+
+// TestNegotiateFragments checks that a fragment is never answered with a resolution result. The type that the
+// header prefers next is used instead.
+func TestNegotiateFragments(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newFixture(t, fixtureOptions{})
+		holder, _ := f.passport()
+		path := wire.PathIdentifiers + url.PathEscape(string(holder.id)+"#grant-1")
+		for accept, want := range map[string]string{
+			"":    wire.TypeDereferenced,
+			"*/*": wire.TypeDereferenced,
+			wire.TypeResolution + ", " + wire.TypeDIDJSON + ";q=0.5": wire.TypeDIDJSON,
+			wire.TypeDereferenced + ";q=0, */*;q=0.1":                wire.TypeDID,
+		} {
+			if a := f.get(path, "Accept", accept).want(t, http.StatusOK); a.Header.Get("Content-Type") != want {
+				t.Errorf("%q: got %s, want %s", accept, a.Header.Get("Content-Type"), want)
+			}
+		}
+	})
+}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -81,7 +82,7 @@ func TestLinearizableLookupAtResolverHasEachAcknowledgedWrite(t *testing.T) {
 			holder.update(removeKeys)
 		}
 		batch := rogue.Must(b.resolver.exchange(http.MethodPost, wire.PathResolve+linearizable, rogue.Must(wire.Encode(ids)),
-			http.Header{"Content-Type": valueJSON}))
+			http.Header{"Content-Type": lookup.ValueJSON}))
 		if rows, keys := bytes.Count(batch.body, []byte(`"status":200`)), bytes.Count(batch.body, []byte("grant-1")); rows != 40 || keys != 20 {
 			t.Errorf("the batch has %d records and %d grant keys, want 40 and 20", rows, keys)
 		}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -23,11 +24,13 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
+	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
 // twoCountries is two registries that trust each other, and a resolver for both.
 type twoCountries struct {
 	home, abroad, resolver *fixture
+	resolverAPI            *resolverserver.API
 	trust                  atomic.Pointer[proof.Trust]
 	failure                atomic.Value                     // resolver.Kind: how lookups of the home country fail
 	ahead                  atomic.Int64                     // how far the resolver's clock is ahead
@@ -70,6 +73,12 @@ func (b *twoCountries) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", "xc"}
 }
 
+// Two limits of a resolver that the tests exceed.
+const (
+	missBurstSeconds = 120 // the burst of cache misses, in seconds of their rate
+	countryFetches   = 16  // the lookups of one batch that run at once in one country
+)
+
 // noMissLimit lets a client make any number of lookups that miss the resolver's cache.
 const noMissLimit = -1
 
@@ -102,9 +111,10 @@ func startTwoCountries(t *testing.T, misses int, backoff bool, follow ...registr
 	t.Cleanup(r.Close)
 
 	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
-	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true},
-		ResolverConfig{Resolver: r, MissesPerSecond: misses, Follows: follow != nil},
+	b.resolverAPI = rogue.Must(resolverserver.NewAPI(lookup.Config{LimitLoopback: true},
+		resolverserver.APIConfig{Resolver: r, MissesPerSecond: misses, Follows: follow != nil},
 		slog.New(slog.NewTextHandler(b.resolver.log, nil))))
+	b.resolver.Server = &Server{Server: b.resolverAPI.Server}
 	b.resolver.serve(nil)
 	return b
 }
@@ -123,7 +133,7 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 		body = rogue.Must(wire.Encode(ids))
 	}
 
-	a := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON}))
+	a := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": lookup.ValueJSON}))
 	c := mustLoadContract(t)
 	// A resolver does not send the headers that only nodes have. Fill them in for the check.
 	for _, name := range nodeOnlyHeaders {
@@ -190,9 +200,9 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		warm := func() {
 			b.failure.Store(resolver.Kind(""))
 			testkit.Eventually(t, "the rendered answer is kept", func() bool {
+				before := b.resolver.cacheHits()
 				b.askResolver(t, path).want(t, http.StatusOK)
-				_, cached := b.resolver.resolves.cached(alice.id, asRecord, false)
-				return cached
+				return b.resolver.cacheHits() > before
 			})
 		}
 
@@ -449,13 +459,13 @@ func TestResolverSendsLinesOfSlowBatchAsTheyCome(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
-		b.delay.Store(int64(DefaultDeadline + time.Second))
+		b.delay.Store(int64(resolverserver.DefaultDeadline + time.Second))
 
 		var ids []registry.ID
 		for i := range 4 * countryFetches {
 			ids = append(ids, registry.NewID(country, registry.OpIDOf([32]byte{1, byte(i)})))
 		}
-		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport(), Timeout: 3 * DefaultDeadline}))
+		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport(), Timeout: 3 * resolverserver.DefaultDeadline}))
 		defer c.Close()
 
 		absent := 0
@@ -495,9 +505,9 @@ func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
 		request := httptest.NewRequest(http.MethodGet, "/keyring", nil)
 		var err error
 		for range 2 * missBurstSeconds {
-			_, err = b.resolver.Server.Find(request, alice.id, fresh)
+			_, err = b.resolverAPI.Find(request, alice.id, fresh)
 		}
-		_, other := b.resolver.Server.Find(request, vault.id, fresh)
+		_, other := b.resolverAPI.Find(request, vault.id, fresh)
 		if !errors.Is(err, registry.Quota) || other != nil {
 			t.Errorf("Find: got %v for the passport and %v for another record, want only the first refused", err, other)
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
@@ -168,7 +169,7 @@ func TestSealsBeforeACompressedEvent(t *testing.T) {
 		uncompressed := f.get(path).want(t, http.StatusOK)
 		compressed := f.doUnchecked(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if compressed.Header.Get("Content-Encoding") != "gzip" ||
-			!bytes.Equal(compressed.decompressed(t), uncompressed.body) || len(uncompressed.body) < minCompressBytes {
+			!bytes.Equal(compressed.decompressed(t), uncompressed.body) || len(uncompressed.body) < lookup.MinCompressBytes {
 			t.Errorf("got %v and %d bytes, want the %d bytes of the plain response in gzip",
 				compressed.Header, len(compressed.body), len(uncompressed.body))
 		}

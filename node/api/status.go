@@ -2,28 +2,19 @@ package api
 
 import (
 	"cmp"
-	_ "embed"
+	"context"
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/labstack/echo/v5"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// This file serves the routes about the server itself: the registry's description, health checks, metrics and openapi.yaml.
-
-//go:embed openapi.yaml
-var openAPI []byte
 
 // statusHandlers describe the registry, its copy of the root zone (the signed list of all countries), and whether this node is
 // ready.
@@ -31,7 +22,7 @@ type statusHandlers struct{ *localState }
 
 // registry answers GET /.well-known/dcann-registry with the registry's country, keys, policy (its signed settings) and limits.
 func (s statusHandlers) registry(c *echo.Context) error {
-	if _, err := query(c.Request()); err != nil {
+	if _, err := lookup.ParseQuery(c.Request()); err != nil {
 		return err
 	}
 	p := s.state.Policy()
@@ -43,7 +34,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 		return err
 	}
 
-	s.asOf().put(c.Response().Header())
+	s.AsOf().Put(c.Response().Header())
 	restorePending := s.restorePending() // read first, so that "false" never accompanies the log that has ended
 	var timeline *wire.Timeline
 	if i := s.state.Timelines().Present(); i.Epoch > 0 {
@@ -63,7 +54,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 	}
 
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
-	return writeJSON(c, http.StatusOK, wire.Registry{
+	return lookup.WriteJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
 		Timeline: timeline, Federated: s.state.Federated(), RestorePending: restorePending, NextCheckpointKey: nextKey,
 		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
@@ -101,73 +92,19 @@ func texts(keys []jws.Multikey) []string {
 	return list
 }
 
-// live answers GET /livez. Any answer means that this process serves requests.
-func (s *sharedState) live(c *echo.Context) error { return writeText(c, "ok\n") }
-
-// notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
-func notReady(why error) error {
-	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.Among(why)}
-	if refusal, ok := errors.AsType[*registry.Error](why); ok {
-		unready.RetryAfter = refusal.RetryAfter
+// index describes a node.
+func (s statusHandlers) index(context.Context) lookup.HomePage {
+	var page lookup.HomePage
+	if s.config.Voters != nil {
+		page.Voters = s.config.Voters()
 	}
-	return unready
-}
-
-// openAPIs returns the prebuilt responses to GET /openapi.yaml, by content coding.
-var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
-	answers := make(map[string]*rendered)
-	for _, coding := range []string{"", "gzip", "zstd"} {
-		body := openAPI
-		if coding != "" {
-			var err error
-			if body, err = compressAll(coding, openAPI); err != nil {
-				return nil, err
-			}
-		}
-		a := newRendered(http.StatusOK, []string{wire.TypeYAML}, valueVaryCoding, body, new(state.View), 0)
-		if coding != "" {
-			a.coding = []string{coding}
-		}
-		answers[coding] = a
+	if policy := s.state.Policy(); policy != nil {
+		page.Countries = []registry.Country{policy.Country}
 	}
-	return answers, nil
-})
-
-// openAPI answers GET /openapi.yaml.
-func (s *resolveHandlers) openAPI(c *echo.Context) error {
-	answers, err := openAPIs()
-	if err != nil {
-		return err
+	if p := s.state.Log().Published(); p != nil {
+		page.Checkpoint = &lookup.Checkpoint{Size: p.Size, Time: p.Time}
+		age := s.config.Clock.Now().Sub(p.Time)
+		page.Age = max(age, 0).Truncate(time.Second)
 	}
-	setCommonHeaders(c.Response().Header())
-	return s.send(c, answers[codingOf(c.Request().Header["Accept-Encoding"])], asOf{})
-}
-
-func writeText(c *echo.Context, body string) error {
-	if err := checkPreconditions(c.Request()); err != nil {
-		return err
-	}
-	h := c.Response().Header()
-	setCommonHeaders(h)
-	h["Cache-Control"] = valueNoStore
-	return c.String(http.StatusOK, body)
-}
-
-// serveMetrics answers GET /metrics in the format of Prometheus.
-func (s *sharedState) serveMetrics() echo.HandlerFunc {
-	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
-	return func(c *echo.Context) error {
-		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {
-			s.metrics.limited.WithLabelValues("scrapes").Inc()
-			return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
-				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+
-					"the operator's listener serves them without a limit", scrapesPerSecond)}
-		}
-		if err := checkPreconditions(c.Request()); err != nil {
-			return err
-		}
-
-		c.Response().Header()["Cache-Control"] = valueNoStore
-		return serve(c)
-	}
+	return page
 }

@@ -2,21 +2,21 @@ package api
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/labstack/echo/v5"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -53,12 +53,12 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 			body                      []byte
 			status                    int
 		}{
-			{tokens: f.pageTokens, method: http.MethodGet, path: wire.PathOrganisations, status: http.StatusOK},
-			{tokens: f.pageTokens, method: http.MethodGet, path: wire.HistoryPath(p.id, nil, 0), status: http.StatusOK},
-			{tokens: f.compressTokens, method: http.MethodGet, path: wire.HistoryPath(p.id, nil, 0), status: http.StatusOK},
+			{tokens: f.PageTokens, method: http.MethodGet, path: wire.PathOrganisations, status: http.StatusOK},
+			{tokens: f.PageTokens, method: http.MethodGet, path: wire.HistoryPath(p.id, nil, 0), status: http.StatusOK},
+			{tokens: f.CompressTokens, method: http.MethodGet, path: wire.HistoryPath(p.id, nil, 0), status: http.StatusOK},
 			{tokens: f.Server.events.renderTokens, method: http.MethodGet, path: events, status: http.StatusOK},
 			{
-				tokens: f.parseTokens,
+				tokens: f.writes.parseTokens,
 				method: http.MethodPost, path: wire.PathOperations, contentType: wire.TypeOperation,
 				body: []byte("no operation"), status: http.StatusBadRequest,
 			},
@@ -89,7 +89,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 			}()
 
 			// A request holds memory as soon as the server has begun to handle it.
-			testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
+			testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.Limits.Memory.Used() >= lookup.RequestBytes })
 
 			for range 10 { // long enough to be answered if it did not wait
 				f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
@@ -104,43 +104,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 			if status := <-answered; status != c.status {
 				t.Errorf("%s %s: status %d, want %d", c.method, c.path, status, c.status)
 			}
-			testkit.Eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
-		}
-	})
-}
-
-// newPageLimiter returns just enough of a server to call renderPage, with one token.
-func newPageLimiter() *sharedState {
-	return &sharedState{pageTokens: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
-}
-
-// TestCancelledPageStopsWaitingForToken checks that nothing is rendered for a client that has gone.
-func TestCancelledPageStopsWaitingForToken(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := newPageLimiter()
-		takeAllTokens(s.pageTokens)
-		ctx, hangUp := context.WithCancel(t.Context())
-		ended := make(chan error)
-		go func() { ended <- s.renderPage(ctx, new(page), nil) }()
-		synctest.Wait()
-		hangUp()
-		if err := <-ended; !errors.Is(err, context.Canceled) || s.limits.pages.Used() != 0 {
-			t.Errorf("got %v with %d pages waiting, want context.Canceled and 0", err, s.limits.pages.Used())
-		}
-	})
-}
-
-// TestPageWaitsTenSecondsForToken checks that a page which gets no turn for 10 s is refused with 503.
-func TestPageWaitsTenSecondsForToken(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := newPageLimiter()
-		takeAllTokens(s.pageTokens)
-		began := time.Now()
-		err := s.renderPage(t.Context(), new(page), nil)
-		if took := time.Since(began); took != 10*time.Second || registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("%v after %s, want a refusal as unavailable after 10 s", err, took)
+			testkit.Eventually(t, "the end of the request", func() bool { return f.Limits.Memory.Used() == 0 })
 		}
 	})
 }
@@ -159,20 +123,15 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 	const all = 2 * maxLinesPerBatch
 	body := bytes.Repeat(fmt.Appendf(nil, "%q\n", op.Bytes()), all)
 	synctest.Test(t, func(t *testing.T) {
-		s := newWriteHandlers(&localState{
-			cluster: &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")},
-			sharedState: &sharedState{
-				limits:      newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())),
-				parseTokens: make(chan struct{}, 1),
-			},
-		})
+		leaderless := &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")}
+		s := newWriteHandlers(newLocalState(Config{}, leaderless, nil, slog.New(slog.DiscardHandler)))
 
 		// Without a token for parsing, every line that has begun stays in flight.
 		free := takeAllTokens(s.parseTokens)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
-			items, err := s.submitLines(c, &limit.Reservation{Of: s.limits.memory, From: limit.Source{Exempt: true}})
+			items, err := s.submitLines(c, &limit.Reservation{Of: s.Limits.Memory, From: limit.Source{Exempt: true}})
 			if err != nil {
 				t.Error(err)
 			}
@@ -210,7 +169,7 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
-		free := takeAllTokens(f.pageTokens)
+		free := takeAllTokens(f.PageTokens)
 		const (
 			header = "X-Forwarded-For"
 			one    = "192.0.2.1"
@@ -223,7 +182,7 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 			go ask(one)
 		}
 
-		waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.Used() == n } }
+		waiting := func(n int64) func() bool { return func() bool { return f.Limits.Pages.Used() == n } }
 		testkit.Eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
 		f.get(wire.PathOrganisations, header, one).problem(t, registry.Quota)
 		go ask(other)
@@ -233,6 +192,34 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 		for range wire.MaxPagesPerAddress + 1 {
 			if status := <-answered; status != http.StatusOK {
 				t.Errorf("a page that waited got status %d, want 200", status)
+			}
+		}
+	})
+}
+
+// TestLongWorkIsThrottled checks that each kind of work that can wait asks the throttle whether it must pause.
+func TestLongWorkIsThrottled(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newFixture(t, fixtureOptions{})
+
+		// The throttle calls InFlight whenever it is consulted, so the test counts these calls.
+		var throttleCalls atomic.Int64
+		f.Throttle.InFlight = func() int64 {
+			throttleCalls.Add(1)
+			return 1
+		}
+
+		eventsPath := wire.EventsPath(wire.Cursor{}, 0, false)
+		for _, c := range []struct{ work, method, path, body string }{
+			{"a page of organisations", "GET", wire.PathOrganisations, ""},
+			{"events", "GET", eventsPath, ""},
+			{"a batch of identifiers", "POST", wire.PathResolve, `["did:example:1"]`},
+		} {
+			before := throttleCalls.Load()
+			f.doUnchecked(c.method, c.path, []byte(c.body), "Content-Type", "application/json", "Accept-Encoding", "identity").want(t, http.StatusOK)
+			if throttleCalls.Load() == before {
+				t.Errorf("rendering %s did not consult the throttle", c.work)
 			}
 		}
 	})

@@ -4,14 +4,14 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // withholds reports whether searches omit a record. Lookups and bundles must still answer: a resolver would take their refusal
 // for an outage, and go on serving the record from before the suspension.
-func (s *localState) withholds(v *state.View) bool {
+func (s *localState) withholds(v *view.Record) bool {
 	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false
 	}
@@ -35,10 +35,5 @@ func (s *localState) withheld() (all []wire.Withholding, _ error) {
 	return all, nil
 }
 
-// Withheld returns the entries of Config.Withhold that are in effect. A resolver has none.
-func (s *Server) Withheld() ([]wire.Withholding, error) {
-	if s.writes == nil {
-		return nil, nil
-	}
-	return s.writes.withheld()
-}
+// Withheld returns the entries of Config.Withhold that are in effect.
+func (s *Server) Withheld() ([]wire.Withholding, error) { return s.writes.withheld() }

@@ -19,7 +19,7 @@ func TestWithholdAffectsOnlySearchesForSuspendedOrRevoked(t *testing.T) {
 		passport, _ := f.passport()
 
 		order := wire.Withholding{ID: named.id, Reference: "case 12/27"}
-		f.config.Withhold = []wire.Withholding{
+		f.writes.config.Withhold = []wire.Withholding{
 			order,
 			{ID: passport.id, Reference: "a passport"},
 			{ID: registry.NewID(country, registry.OpIDOf([32]byte{1})), Reference: "unknown"},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -485,7 +487,7 @@ func TestUnknownRoutes(t *testing.T) {
 			{"GET", "/v2/records/x", "", 404},
 			{"GET", "/v1/records/", "", 404},
 			{"POST", "/nothing", "", 404},
-			{"DELETE", wire.RecordPath(testID), "GET", 405},
+			{"DELETE", wire.RecordPath(registry.NewID(country, registry.OpIDOf([32]byte{}))), "GET", 405},
 			{"GET", wire.PathOperations, "POST", 405},
 			{"PUT", wire.PathIdentifiers + "x", "GET", 405},
 			{"HEAD", wire.PathOperations, "POST", 405},
@@ -510,4 +512,16 @@ func TestUnknownRoutes(t *testing.T) {
 			t.Errorf("preflight: got %v, want POST allowed from any origin", a.Header)
 		}
 	})
+}
+
+func TestSubmittedIsRenderedAsEncoded(t *testing.T) {
+	t.Parallel()
+	op := registry.OpIDOf([32]byte{1})
+	id := registry.NewID(country, op)
+	for _, n := range []uint64{0, 7, math.MaxUint64} {
+		got := appendSubmitted(nil, state.Result{ID: id, Op: op, Seq: n / 2, Position: n})
+		if want := rogue.Must(wire.Encode(wire.Submitted{ID: id, Op: op, Seq: n / 2, Position: n})); !bytes.Equal(got, want) {
+			t.Errorf("rendered as %s, and encoded as %s", got, want)
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -14,16 +15,16 @@ import (
 // of the zone, and serves it as a mirror.
 func (s statusHandlers) zoneFile(c *echo.Context) error {
 	r := c.Request()
-	if _, err := query(r); err != nil {
+	if _, err := lookup.ParseQuery(r); err != nil {
 		return err
 	}
 
-	from := s.limits.Source(r)
+	from := s.Limits.Source(r)
 	// Each answer holds an open file. So it counts towards the client's limit on concurrent expensive responses (pages).
-	if err := s.limits.pages.Take(from, 1); err != nil {
+	if err := s.Limits.Pages.Take(from, 1); err != nil {
 		return err
 	}
-	defer s.limits.pages.Give(from, 1)
+	defer s.Limits.Pages.Give(from, 1)
 
 	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,22 +35,22 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 		return err
 	}
 	defer f.Close()
-	if err := checkPreconditions(r); err != nil {
+	if err := lookup.CheckPreconditions(r); err != nil {
 		return err
 	}
 
-	w := newStream(c, s.config.WriteTimeout)
-	setCommonHeaders(w.header())
-	w.header()["Content-Type"] = valueJSON
-	w.header()["Cache-Control"] = valueNoStore
+	w := lookup.NewStream(c, s.config.WriteTimeout)
+	lookup.SetCommonHeaders(w.Header())
+	w.Header()["Content-Type"] = lookup.ValueJSON
+	w.Header()["Cache-Control"] = lookup.ValueNoStore
 
-	piece := make([]byte, requestBytes/2) // fits into the memory that every request reserves
+	piece := make([]byte, lookup.RequestBytes/2) // fits into the memory that every request reserves
 	for {
 		n, err := f.Read(piece)
 		if err == io.EOF {
 			return nil
 		}
-		if w.write(piece[:n]) != nil {
+		if w.Write(piece[:n]) != nil {
 			return nil // the client has disconnected
 		}
 		if err != nil {

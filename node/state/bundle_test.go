@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
@@ -132,7 +133,7 @@ func (a *actor) publishAndProve() {
 			a.rt.Fatalf("%s is proved to be %s: the state says %s", id, s.OrgStatus(), v.Organisation.OrgStatus)
 		}
 
-		same := func(p proof.Strand, v StrandView) bool { return p.Digest == v.Digest && p.Withheld == v.Withheld }
+		same := func(p proof.Strand, v view.Strand) bool { return p.Digest == v.Digest && p.Withheld == v.Withheld }
 		if v.Status == registry.Active && !slices.EqualFunc(answer.Strands, v.Strands, same) {
 			a.rt.Fatalf("proved strands %+v: the state shows %+v", answer.Strands, v.Strands)
 		}

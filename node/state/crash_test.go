@@ -8,6 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
+
+	"github.com/dcann/dcann/internal/view"
 )
 
 // A node that crashes at any point comes back with a prefix of the entries that it applied, and never with a
@@ -122,7 +124,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 	var readers sync.WaitGroup
 	for range 3 {
 		readers.Go(func() {
-			var v *View
+			var v *view.Record
 			for {
 				select {
 				case <-stop:

@@ -8,7 +8,7 @@
 //	batch.Commands = append(batch.Commands, p.Command()) // one Raft entry holds many commands
 //	results, err := store.ApplyBatch(entries)            // every node applies the committed entries
 //
-// To read a record, call Store.Record. The View that it returns has a Stamp. An answer rendered from the View may be
+// To read a record, call Store.Record. The view that it returns has a Stamp. An answer rendered from the view may be
 // cached while Store.Current(stamp) is true.
 //
 // The state machine is deterministic: two stores that have applied the same entries have the same replicated rows,

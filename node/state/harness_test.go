@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -220,7 +221,7 @@ func (fx *fixture) wantRefused(kind registry.Kind, err error) {
 }
 
 // record reads the public view of a record, which must exist.
-func (fx *fixture) record(id registry.ID) *View {
+func (fx *fixture) record(id registry.ID) *view.Record {
 	fx.t.Helper()
 	v, err := fx.store.Record(id)
 	must(fx.t, err)

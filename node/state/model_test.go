@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 )
@@ -296,7 +297,7 @@ func (r *sortedRows) Next() (k merkle.Key, row merkle.Row, err error) {
 }
 
 // compareStrands checks that the view shows exactly the disclosed strands of the record in force, with their acceptances.
-func (m *model) compareStrands(t failer, r *modelRecord, v *View) {
+func (m *model) compareStrands(t failer, r *modelRecord, v *view.Record) {
 	t.Helper()
 	n := 0
 	for _, d := range r.inForce().Strands {

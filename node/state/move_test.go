@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -54,7 +55,7 @@ func (fx *fixture) signArrival(p *person, b *proof.Bundle) string {
 }
 
 // readAsHolder reads the record as its holder, with all strands.
-func (fx *fixture) readAsHolder(p *person) (*View, error) {
+func (fx *fixture) readAsHolder(p *person) (*view.Record, error) {
 	m, err := registry.AskContent{Iss: p.id, Aud: fx.country, Iat: fx.now.Unix()}.Sign(p.keys[1])
 	must(fx.t, err)
 	ask, err := registry.ParseAsk([]byte(m.Compact()))

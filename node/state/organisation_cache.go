@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"sync/atomic"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -30,13 +31,13 @@ type organisation struct {
 	registry.ProviderView
 	ref    ref
 	record *registry.Record // only the fields that searches compare; nil if there is no such organisation
-	loaded slotVersion      // the version counter just before the record was read
+	loaded view.Version     // the version counter just before the record was read
 	keys   providerKeys
 }
 
 // provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st,
 // the list of counters that the caller's answer depends on.
-func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
+func (s *Store) provider(id registry.ID, st *view.Stamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {
 		return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil
@@ -47,7 +48,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	}
 	o, err := s.organisation(ref)
 	if err == nil {
-		st.include(o.loaded)
+		st.Include(o.loaded)
 	}
 	return o, err
 }
@@ -64,7 +65,7 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 		case cached == nil:
 			place = &set[i]
 		case cached.ref != ref: // another organisation
-		case cached.loaded.version != s.versions[slot].Load():
+		case cached.loaded.Value != s.versions[slot].Load():
 			place = &set[i]
 		default:
 			return cached, nil

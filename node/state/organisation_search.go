@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -49,7 +50,7 @@ func foldingIn(r reader) (func(string) string, error) {
 //
 // next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although
 // next is set, because one call examines at most LookedAt records. The error's kind is Invalid for a bad q.After.
-func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, err error) {
+func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisations
 	}
@@ -88,7 +89,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 		last = append(last[:0], it.Key()...)
 		examined++
 
-		var v *View
+		var v *view.Record
 		v, err = s.selected(committed{snap.Snapshot}, it.Key(), &q)
 		if v != nil {
 			views = append(views, v)
@@ -118,7 +119,7 @@ func (q *OrganisationQuery) prefix() []byte {
 }
 
 // selected returns the view of the organisation that an index key names, or nil if q does not select it.
-func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, error) {
+func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Record, error) {
 	ref := ref(key[len(key)-len(ref{}):])
 
 	// Role and status have no index. Filter by the cache first, because parsing a record takes ten times as long.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -136,7 +137,7 @@ func TestNewPolicyInvalidatesViews(t *testing.T) {
 	if fx.store.Current(v.Stamp) {
 		t.Error("a view from before the policy is current")
 	}
-	if fx.store.Current(Stamp{}) {
+	if fx.store.Current(view.Stamp{}) {
 		t.Error("Current(zero stamp) = true, want false")
 	}
 }

@@ -3,13 +3,14 @@ package state
 import (
 	"cmp"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 )
 
 // This file serves a passport holder's view of her own record. A passport consists of strands, the parts of her data.
 // Other clients see only the public strands; she also sees the private ("granted") ones.
 
-// maxEarlier limits the length of View.Earlier. It is eight times the maximum number of strands in a passport.
+// maxEarlier limits the length of view.Record.Earlier. It is eight times the maximum number of strands in a passport.
 const maxEarlier = 512
 
 // Private returns the holder's own view of her record. ask is her signed request, which Private verifies. now is the
@@ -19,7 +20,7 @@ const maxEarlier = 512
 // and for a deactivated one. The view must not be cached or shown to anyone else.
 //
 // The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
-func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
+func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*view.Record, error) {
 	policy := s.Policy()
 	rec, err := loadRecord(committed{s.db}, ask.Iss)
 	switch {
@@ -35,7 +36,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 		return nil, err
 	}
 
-	v, err := s.view(rec, Stamp{})
+	v, err := s.view(rec, view.Stamp{})
 	if err != nil {
 		return nil, err
 	}

@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/explorer"
 )
 
 // BenchmarkLongHistory measures the CPU time of resolver and store together, for 20 passports with 900 operations that take

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -370,8 +371,8 @@ func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 }
 
 // disclosed returns the strand of v whose disclosure has this digest.
-func disclosed(v *View, d registry.Digest) (*StrandView, bool) {
-	i := slices.IndexFunc(v.Strands, func(s StrandView) bool { return s.Digest == d })
+func disclosed(v *view.Record, d registry.Digest) (*view.Strand, bool) {
+	i := slices.IndexFunc(v.Strands, func(s view.Strand) bool { return s.Digest == d })
 	if i < 0 {
 		return nil, false
 	}

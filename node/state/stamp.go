@@ -3,6 +3,8 @@ package state
 import (
 	"encoding/binary"
 	"sync/atomic"
+
+	"github.com/dcann/dcann/internal/view"
 )
 
 // This file lets callers cache answers. Each record hashes to a version counter, which a commit increments when the
@@ -25,56 +27,11 @@ func slotOf(r ref) uint32 { return binary.BigEndian.Uint32(r[2:]) % versionSlots
 
 func (t *versionTable) bump(slot uint32) { t[slot].Add(1) }
 
-// slotVersion is the value that a counter had when it was read.
-type slotVersion struct {
-	slot    uint32
-	version uint64
-}
-
-// Stamp records the versions of the records that an answer was built from. It is taken before the records are read,
-// so a change during the read makes the answer out of date immediately. The zero Stamp is never current. A Stamp is
-// valid only in this process, because the counters restart with it.
-type Stamp struct {
-	n      int            // number of counters in inline and more
-	inline [4]slotVersion // the first counters, stored without an allocation
-	more   []slotVersion
-}
-
-// include adds x, unless inline has it already.
-func (st *Stamp) include(x slotVersion) {
-	for _, y := range st.inline[:min(st.n, len(st.inline))] {
-		if x == y {
-			return
-		}
-	}
-
-	if st.n < len(st.inline) {
-		st.inline[st.n] = x
-	} else {
-		st.more = append(st.more, x)
-	}
-	st.n++
-}
-
 // read returns the current version of a slot.
-func (t *versionTable) read(slot uint32) slotVersion { return slotVersion{slot, t[slot].Load()} }
+func (t *versionTable) read(slot uint32) view.Version {
+	return view.Version{Slot: slot, Value: t[slot].Load()}
+}
 
 // Current reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
 // or allocations.
-func (s *Store) Current(st Stamp) bool {
-	if st.n == 0 {
-		return false
-	}
-
-	for _, x := range st.inline[:min(st.n, len(st.inline))] {
-		if s.versions[x.slot].Load() != x.version {
-			return false
-		}
-	}
-	for _, x := range st.more {
-		if s.versions[x.slot].Load() != x.version {
-			return false
-		}
-	}
-	return true
-}
+func (s *Store) Current(st view.Stamp) bool { return st.Current(s.versions[:]) }

@@ -6,96 +6,17 @@ import (
 	"fmt"
 	"sort"
 
+	"github.com/dcann/dcann/internal/view"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a View. The
+// This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a view. The
 // owner changes her record by signed operations, and each operation makes a new version. A lookup can ask for any version.
-
-// View is a record at one of its versions. The caller may modify it, except StrandView.Endpoints.
-//
-// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A
-// deactivated record still has its last content, and the caller decides whether to show it.
-type View struct {
-	ID     registry.ID
-	Kind   registry.RecordKind
-	Status registry.Status  // at this version
-	To     registry.Country // where a passport has moved, or will once its transfer is final
-
-	// These describe the record as it is today, whichever version the view shows.
-	Head             registry.OpID // the newest operation
-	Seq              uint64        // the number of Head; a record's operations count from 0
-	Created, Updated registry.Millis
-	FinalAt          registry.Millis // until then the owner can undo recent operations, by a "recovery"; 0 if there are none
-
-	Version     registry.OpID // operation that made this version; the head, unless another was asked for
-	VersionSeq  uint64
-	ByTime      bool // the reader has asked for a time, at which the accreditation may have been another
-	VersionTime registry.Millis
-	NextVersion registry.OpID   // operation after Version; empty if Version is the head
-	NextUpdate  registry.Millis // registry time of NextVersion
-	Undone      bool            // a recovery has undone Version
-
-	Rotation     []jws.Multikey
-	Keys         []registry.Key
-	RecordJSON   []byte            // as signed
-	Strands      []StrandView      // public strands only, except from Store.Private
-	Organisation *OrganisationView // nil for a passport
-
-	// Earlier is set only by Store.Private, the owner's own lookup. It has the disclosures (see StrandView) of strands that
-	// recent operations have removed. A recovery could bring these strands back.
-	Earlier []string
-
-	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
-
-	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
-
-	// Stamp lets a caller cache the view. Store.Current(Stamp) is true until the record changes, or the record of a provider
-	// that Strands names.
-	Stamp Stamp
-
-	// Proof is set only by a resolver, which builds its views from a registry's proofs and has no Store. Such a view has no
-	// Position or Stamp.
-	Proof *ProofView
-}
-
-// ProofView is what a resolver adds to a View that it has built from a verified proof.
-type ProofView struct {
-	JSON    []byte // wire.Proof
-	AsOf    registry.Millis
-	Stale   bool        // the registry cannot be reached, so this is an earlier answer
-	Current func() bool // reports whether a cached copy of the view may still be used; it replaces View.Stamp
-
-	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
-
-	LastEndpoints []registry.Endpoint // of a deactivated organisation
-	Watch         []string            // see resolver.Result.Watch
-}
-
-// StrandView is a strand: a part of a person's data that one provider stores. The Disclosure is the clear text that describes
-// the strand. The Acceptance comes from the provider's signed statement that it stores the strand.
-type StrandView struct {
-	registry.Disclosure
-	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
-	Withheld   registry.Withheld         // reason why Endpoints is empty
-	Endpoints  []registry.Endpoint       // of the provider; shared, must not be modified; see Strand.Endpoint
-}
-
-// OrganisationView has an organisation's current effective status, and its Record at the version of
-// the view.
-type OrganisationView struct {
-	OrgStatus registry.OrgStatus
-	Epoch     uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
-	Since     registry.Millis // when OrgStatus began
-	Reason    string
-	Record    *registry.Record
-}
 
 // Record returns the current version of a record. It reads one row, and one more for each provider that is not cached.
 // If a change is committed meanwhile, the view may show only part of it; its Stamp is then out of date. The error's
 // kind is NotFound if there is no such record, or Misdirected if the record belongs to another country.
-func (s *Store) Record(id registry.ID) (*View, error) {
+func (s *Store) Record(id registry.ID) (*view.Record, error) {
 	ref, ok := refOf(id)
 	if !ok {
 		return nil, notFound(id)
@@ -113,10 +34,10 @@ func (s *Store) Record(id registry.ID) (*View, error) {
 }
 
 // stamp returns a Stamp for a record and the policy. Call it before reading the record.
-func (s *Store) stamp(r ref) Stamp {
-	var st Stamp
-	st.include(s.versions.read(policySlot))
-	st.include(s.versions.read(slotOf(r)))
+func (s *Store) stamp(r ref) view.Stamp {
+	var st view.Stamp
+	st.Include(s.versions.read(policySlot))
+	st.Include(s.versions.read(slotOf(r)))
 	return st
 }
 
@@ -124,10 +45,10 @@ func notFound(id registry.ID) error {
 	return registry.Errorf(registry.NotFound, "%s is not known here: this registry has no such record", id)
 }
 
-// view builds the View of the record's current version.
-func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
+// view builds the view of the record's current version.
+func (s *Store) view(rec *record, stamp view.Stamp) (*view.Record, error) {
 	l := rec.lineage
-	v := &View{
+	v := &view.Record{
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 	}
@@ -151,7 +72,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	v.RecordJSON = rec.Op.recordJSON()
 
 	if l.Kind == registry.Organisation {
-		return v, v.organisation(committed{s.db}, rec, rec.Op)
+		return v, addOrganisation(v, committed{s.db}, rec, rec.Op)
 	}
 	for i := range rec.Strands {
 		if err := s.addPublicStrand(v, rec, &rec.Strands[i]); err != nil {
@@ -161,14 +82,14 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	return v, nil
 }
 
-// organisation fills in the fields that only an organisation has. row contains the version to show.
-func (v *View) organisation(r reader, rec *record, row *operationRow) error {
+// addOrganisation fills in the fields that only an organisation has. row contains the version to show.
+func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) error {
 	op, err := row.operation()
 	if err != nil {
 		return fmt.Errorf("%s: %w", rec.id, err)
 	}
 	st := rec.OrgStatus
-	v.Organisation = &OrganisationView{
+	v.Organisation = &view.Organisation{
 		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
@@ -196,7 +117,7 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 
 // addPublicStrand calls addStrand if the strand is public. It does no work for a private ("granted") strand, because the
 // time to look up its provider could tell a client which provider it is.
-func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
+func (s *Store) addPublicStrand(v *view.Record, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil
 	}
@@ -204,13 +125,13 @@ func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
 }
 
 // addStrand appends a strand to v, with its acceptance and, unless they are withheld, its provider's endpoints.
-func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
+func (s *Store) addStrand(v *view.Record, rec *record, row *strandRow) error {
 	p, err := s.provider(row.Strand.Provider, &v.Stamp)
 	if err != nil {
 		return err
 	}
 
-	sv := StrandView{Disclosure: row.disclosure()}
+	sv := view.Strand{Disclosure: row.disclosure()}
 	sv.Acceptance, err = s.validAcceptance(rec, row, p)
 	if err != nil {
 		return err
@@ -226,7 +147,7 @@ func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 // RecordAtVersion returns the record as it was after operation op, even if op was undone. It shows only disclosures
 // that are still stored. Acceptances, endpoints and accreditation are the current ones. For an erased record it
 // returns the tombstone. The error's kind is NotFound if there is no such record or no such operation.
-func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error) {
+func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*view.Record, error) {
 	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
 		seq, found, err := findOperation(r, rec, op)
 		if err == nil && !found {
@@ -238,7 +159,7 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error)
 
 // RecordAtTime returns the record that was in force at registry time t. What it shows is described at
 // RecordAtVersion. The error's kind is NotFound if there is no such record, or if t is before its creation.
-func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
+func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*view.Record, error) {
 	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
 		if t < rec.lineage.Created {
 			return 0, registry.Errorf(registry.NotFound, "%s did not exist yet at the requested time", id)
@@ -257,8 +178,8 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
 	})
 }
 
-// viewOfVersion returns the View of a record after the operation whose seq find returns.
-func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64, error)) (*View, error) {
+// viewOfVersion returns the view of a record after the operation whose seq find returns.
+func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64, error)) (*view.Record, error) {
 	ref, ok := refOf(id)
 	if !ok {
 		return nil, notFound(id)
@@ -289,8 +210,8 @@ func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64
 	return s.viewAt(r, rec, seq, stamp)
 }
 
-// viewAt builds the View of the older version seq.
-func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View, error) {
+// viewAt builds the view of the older version seq.
+func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.Stamp) (*view.Record, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {
 		return nil, err
@@ -305,7 +226,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	}
 
 	l := rec.lineage
-	v := &View{
+	v := &view.Record{
 		ID: rec.id, Kind: l.Kind, Status: registry.Active, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 		VersionSeq: seq, VersionTime: row.Time, Undone: row.Undone,
@@ -323,7 +244,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	}
 
 	if l.Kind == registry.Organisation {
-		return v, v.organisation(r, rec, carrier)
+		return v, addOrganisation(v, r, rec, carrier)
 	}
 	strands, err := publicStrands(r, rec)
 	if err != nil {

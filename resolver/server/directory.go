@@ -10,12 +10,11 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/limit"
-	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/explorer"
 )
 
 // This file lists the countries that a resolver serves, and their providers (which run vaults) and attestors (which confirm
@@ -25,7 +24,7 @@ import (
 // it has the keys and nodes from a local trust file.
 
 // API returns the HTTP server, to which a program may add routes of its own.
-func (s *Server) API() *api.Server { return s.api }
+func (s *Server) API() *API { return s.api }
 
 // Country is a country that the resolver answers for.
 type Country struct {

@@ -3,7 +3,7 @@
 // signed list of all countries.
 //
 // The package wires together a follower of the root zone, a resolver.Resolver with a cache on disk, and the HTTP server of
-// package api. All verification is in package resolver.
+// package lookup. All verification is in package resolver.
 //
 // Its data directory has:
 //
@@ -30,9 +30,9 @@ import (
 	"github.com/dcann/dcann/federation/zonewatch"
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/setting"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
@@ -66,9 +66,9 @@ type Config struct {
 	Follow      []registry.Country
 	FollowAll   bool // replaces Follow by all that Server.Countries lists
 
-	HTTP api.Config // without Metrics
+	HTTP lookup.Config // without Metrics
 
-	// These are as in api.ResolverConfig.
+	// These are as in APIConfig.
 	Deadline        time.Duration `min:"100ms" max:"20s" help:"how long a lookup waits for registries, and a batch for an unresponsive one: 100ms to 20s"`
 	MissesPerSecond int           `never:"-1" help:"cache misses per client address, or never to disable. Bursts can be 120 times as large. One identifier gets a tenth of both limits"`
 }
@@ -83,7 +83,7 @@ type Server struct {
 	zone     *federation.Follower // nil with Config.Pinned
 	store    *store
 	resolver *resolver.Resolver
-	api      *api.Server
+	api      *API
 
 	transport http.RoundTripper // only for pinned nodes: a root zone has its own
 
@@ -96,7 +96,7 @@ type Server struct {
 // copy of the zone.
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.HTTP.Metrics = prometheus.NewRegistry()
-	maxUnmarkedAge := c.MaxStale // 0 selects the shorter default of package api
+	maxUnmarkedAge := c.MaxStale // 0 selects the shorter default of APIConfig
 	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
 	c = setting.WithDefaults(c)
 	if c.Zone.Now == nil {
@@ -139,7 +139,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if c.HTTP.Checks == nil {
 		c.HTTP.Checks = s.Checks
 	}
-	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Deadline: c.Deadline,
+	s.api, err = NewAPI(c.HTTP, APIConfig{Resolver: s.resolver, Deadline: c.Deadline,
 		NodeTimeout: c.NodeTimeout, MissesPerSecond: c.MissesPerSecond, MaxUnmarkedAge: maxUnmarkedAge,
 		Countries: s.CountryCodes, Follows: c.follows()}, log)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 const (
 	pageLock  = "scripts/noble/package-lock.json"
-	swaggerUI = "node/explorer/apireference/swagger-ui"
+	swaggerUI = "resolver/explorer/apireference/swagger-ui"
 )
 
 // bundleDirs are where scripts/noble/bundle.sh writes the bundles, and the licence of each package.

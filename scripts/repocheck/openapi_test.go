@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	registryOpenAPI = "node/api/openapi.yaml"
+	registryOpenAPI = "internal/lookup/openapi.yaml"
 	gateOpenAPI     = "apps/gate/admin/openapi.yaml"
 )
 

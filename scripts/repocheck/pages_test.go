@@ -57,7 +57,7 @@ func TestIndexListsPages(t *testing.T) {
 func TestRoutesPageListsEveryPath(t *testing.T) {
 	t.Parallel()
 	page := e2e.ReadFile(t, "docs/reference/http.md")
-	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"), -1)
+	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "internal/lookup/openapi.yaml"), -1)
 	for _, route := range paths {
 		if !regexp.MustCompile("(?m)^\\| [^|]*[` ]" + regexp.QuoteMeta(route[1]) + "`").MatchString(page) {
 			t.Errorf("docs/reference/http.md: the table of routes has no row for %s", route[1])

@@ -29,8 +29,8 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/accreditation"
-	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/resolver/explorer"
 )
 
 // LinkFile is the file in a desk's directory that has its link, and so keeps its token.

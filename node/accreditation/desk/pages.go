@@ -10,8 +10,8 @@ import (
 
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/text"
-	"github.com/dcann/dcann/node/explorer"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/explorer"
 )
 
 //go:embed pages

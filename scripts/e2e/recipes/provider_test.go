@@ -55,7 +55,7 @@ func TestReferenceRegistersAnEndpoint(t *testing.T) {
 		dcann trust --retry 2m > trust.txt
 		`, testkit.Address(t)))
 
-	program := regexp.MustCompile("(?s)```js\n(.*?)```").FindStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"))
+	program := regexp.MustCompile("(?s)```js\n(.*?)```").FindStringSubmatch(e2e.ReadFile(t, "internal/lookup/openapi.yaml"))
 	if program == nil {
 		t.Fatal("openapi.yaml has no JavaScript program")
 	}

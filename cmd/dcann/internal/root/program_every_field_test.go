@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
+	resolverserver "github.com/dcann/dcann/resolver/server"
 	"github.com/dcann/dcann/resolver/watch/changes"
 )
 
@@ -140,9 +141,9 @@ func (f *fieldTest) checkStrandCopies(id registry.ID, d registry.Disclosure) {
 	f.check(err)
 	expectFields(t, "registry.usualDisclosure", parsed.Strand, d.Strand)
 
-	expectFields(t, "strandValue in node/state, or api.appendStrand", f.record(f.node, id).Strands[0], d.Strand)
+	expectFields(t, "strandValue in node/state, or lookup.appendStrand", f.record(f.node, id).Strands[0], d.Strand)
 	expectFields(t, "resolver.resultOf", f.resolve(id).Strands[0], d.Strand)
-	expectFields(t, "api.viewOf, or api.appendStrand", f.record(f.resolverServer, id).Strands[0], d.Strand)
+	expectFields(t, "viewOf in resolver/server, or lookup.appendStrand", f.record(f.resolverServer, id).Strands[0], d.Strand)
 
 	// Concurrent callers get copies of one answer.
 	uncached := resolver.New(f.trust, resolver.Options{})
@@ -218,7 +219,7 @@ func newFieldTest(t *testing.T) *fieldTest {
 	f.resolver = resolver.New(f.trust, resolver.Options{})
 	t.Cleanup(f.resolver.Close)
 
-	routes, err := api.NewResolver(api.Config{}, api.ResolverConfig{Resolver: f.resolver}, slog.New(slog.DiscardHandler))
+	routes, err := resolverserver.NewAPI(lookup.Config{}, resolverserver.APIConfig{Resolver: f.resolver}, slog.New(slog.DiscardHandler))
 	f.check(err)
 	t.Cleanup(routes.Close)
 	server := newServer(routes.Handler())

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/node/explorer"
+	"github.com/dcann/dcann/resolver/explorer"
 )
 
 // TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on: each answer at each address

@@ -20,12 +20,12 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/internal/retrywindow"
-	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
+	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
 // SignKeyOf finds the id under which a company lists a key.
@@ -197,7 +197,7 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 
 	if document {
 		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
-		return program.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
+		return program.WriteJSON(p.session.Stdout, jsontext.Value(resolverserver.Resolution(r)))
 	}
 	return p.session.Show(r, func(w io.Writer) {
 		record := recordOf(r)

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -33,7 +33,7 @@ func splitEntries(values []string, beginsEntry func(string) bool) (entries []str
 	return entries
 }
 
-func parseNetworkLimits(values []string) (limits []api.NetworkLimit, _ error) {
+func parseNetworkLimits(values []string) (limits []lookup.NetworkLimit, _ error) {
 	hasNumber := func(piece string) bool { return strings.Contains(piece, "=") }
 	for _, entry := range splitEntries(values, hasNumber) {
 		key, value, _ := strings.Cut(entry, "=")
@@ -47,7 +47,7 @@ func parseNetworkLimits(values []string) (limits []api.NetworkLimit, _ error) {
 			return nil, errtag.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
 				"and its creations per hour, such as 192.0.2.0/24=50000", entry)
 		}
-		limits = append(limits, api.NetworkLimit{Network: network.Masked(), PerHour: perHour})
+		limits = append(limits, lookup.NetworkLimit{Network: network.Masked(), PerHour: perHour})
 	}
 	return limits, nil
 }

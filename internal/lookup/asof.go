@@ -1,0 +1,97 @@
+package lookup
+
+import (
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file builds the headers that tell a client how fresh a response is. A node answers from its own replica, and a
+// resolver from proofs that it has fetched and cached, so both may be behind the leader.
+
+// AsOf holds the freshness headers of a response. The values are preformatted and shared between requests, so that a cached
+// read allocates nothing.
+type AsOf struct {
+	Index      []string // Dcann-Index: the Raft index that this node has applied
+	Staleness  []string // Dcann-Staleness: how many seconds the data may be behind
+	Sealed     []string // Dcann-Sealed: the size of the transparency log at its last published checkpoint
+	stale      []string // Dcann-Stale: a resolver has answered from an outdated proof
+	incomplete []string // Dcann-Incomplete: why a document may lack a service
+}
+
+func (at AsOf) Put(h http.Header) {
+	h["Dcann-Index"] = at.Index
+	h["Dcann-Staleness"] = at.Staleness
+	if at.Sealed != nil {
+		h[wire.HeaderSealed] = at.Sealed
+	}
+	if at.stale != nil {
+		h[wire.HeaderStale] = at.stale
+	}
+	if at.incomplete != nil {
+		h[wire.HeaderIncomplete] = at.incomplete
+	}
+
+	if at.stale != nil || at.incomplete != nil {
+		h["Access-Control-Expose-Headers"] = []string{valueExposed[0] + ", " + wire.HeaderStale + ", " + wire.HeaderIncomplete}
+	}
+}
+
+// proved returns at, with the headers that describe a resolver's proof: its age, and whether it is stale or incomplete. On a
+// node p is nil, and at is returned unchanged.
+func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
+	if p == nil {
+		return at
+	}
+
+	age := time.Duration(s.records.Now()-p.AsOf) * time.Millisecond
+	const ageKnown = true
+	at.Staleness = StalenessValue(age, ageKnown)
+	if p.Stale {
+		at.stale = []string{"true"}
+	}
+	if p.Incomplete != "" {
+		at.incomplete = []string{string(p.Incomplete)}
+	}
+	return at
+}
+
+// MarkNotFound returns err. If err is a "not found", it also sets the freshness headers, because the absence of a record
+// can be out of date too.
+func (at AsOf) MarkNotFound(c *echo.Context, err error) error {
+	re, isResolution := errors.AsType[*resolutionError](err)
+	didNotFound := isResolution && re.code == wire.DIDNotFound
+	if registry.KindOf(err) == registry.NotFound || didNotFound {
+		at.Put(c.Response().Header())
+	}
+	return err
+}
+
+// stalenessValues holds the preformatted common values of Dcann-Staleness, indexed by seconds.
+var stalenessValues = func() (values [64][]string) {
+	for s := range values {
+		values[s] = []string{strconv.Itoa(s)}
+	}
+	return values
+}()
+
+var valueUnknown = []string{wire.StalenessUnknown}
+
+// StalenessValue returns age in whole seconds, rounded up.
+func StalenessValue(age time.Duration, known bool) []string {
+	if !known {
+		return valueUnknown
+	}
+	seconds := int64((max(age, 0) + time.Second - 1) / time.Second)
+	if seconds < int64(len(stalenessValues)) {
+		return stalenessValues[seconds]
+	}
+	return []string{strconv.FormatInt(seconds, 10)}
+}

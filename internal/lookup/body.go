@@ -1,0 +1,155 @@
+package lookup
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file reads request bodies, with limits on their media type, size and speed. The bytes of a body are reserved in the
+// memory budget, which limits what all requests in flight may hold together. A limit.Reservation is one request's reservation.
+
+// ExpectType refuses a body with 415 if its media type is not one of expected, or if it has a content coding. Browsers let
+// any web page send text/plain and forms without a preflight request, so such a body must never cause a write.
+func ExpectType(r *http.Request, expected ...string) error {
+	got := r.Header.Get("Content-Type")
+	if !slices.ContainsFunc(expected, func(want string) bool { return wire.IsMediaType(got, want) }) {
+		return unsupported("content-type "+quoted(got)+": expected "+strings.Join(expected, " or "),
+			"Accept", strings.Join(expected, ", "))
+	}
+
+	for _, got := range r.Header["Content-Encoding"] {
+		if got != "" && !strings.EqualFold(got, "identity") {
+			return unsupported("content-encoding "+quoted(got)+": expected none", "Accept-Encoding", "identity")
+		}
+	}
+	return nil
+}
+
+// unsupported returns a 415 error. header and value say what the server accepts (RFC 9110, section 15.5.16).
+func unsupported(detail, header, value string) error {
+	return &httpError{problem: wire.BlankProblem(http.StatusUnsupportedMediaType, detail), header: header, value: value}
+}
+
+// timedBody reads a request body, and times out if the sender is too slow.
+//
+// The sender has an allowance of maxSilence. Time spent waiting for the sender reduces the allowance, and each byte refills
+// it at wire.BodyRate. So both a silent and a slow sender run out. Time between reads does not count.
+type timedBody struct {
+	body        io.Reader
+	control     *http.ResponseController
+	maxSilence  time.Duration
+	silenceLeft time.Duration      // what is left of maxSilence
+	timeout     time.Duration      // for the whole body
+	timeLeft    time.Duration      // what is left of timeout
+	memory      *limit.Reservation // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
+}
+
+// TimedBody returns the body of a request, for a handler that reads it in parts. A read fails if the sender is too slow.
+func (s *Resources) TimedBody(c *echo.Context) io.Reader { return newTimedBody(c, &s.config) }
+
+func newTimedBody(c *echo.Context, config *Config) *timedBody {
+	return &timedBody{
+		body: c.Request().Body, control: http.NewResponseController(ResponseOf(c).ResponseWriter),
+		maxSilence: config.BodySilence, silenceLeft: config.BodySilence,
+		timeout: config.BodyTimeout, timeLeft: config.BodyTimeout,
+	}
+}
+
+// Read implements io.Reader. It clears the read deadline before it returns: after the body, net/http keeps reading to detect
+// a disconnect, and would mistake an expired deadline for one.
+//
+// Read also renews the write deadline. net/http starts that deadline at the request's headers, and HTTP/2 resets the stream
+// when it expires, even if nothing is being written.
+func (b *timedBody) Read(p []byte) (int, error) {
+	start := time.Now()
+	_ = b.control.SetReadDeadline(start.Add(min(b.silenceLeft, b.timeLeft))) // best effort: tests have no connection
+	n, err := b.body.Read(p)
+	_ = b.control.SetReadDeadline(time.Time{})
+	_ = b.control.SetWriteDeadline(time.Now().Add(wire.AnswerTimeout))
+
+	took := time.Since(start)
+	b.timeLeft -= took
+	refill := time.Duration(n) * time.Second / wire.BodyRate
+	b.silenceLeft = min(b.silenceLeft-took+refill, b.maxSilence)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		detail := fmt.Sprintf("the request body arrived too slowly: expected at least %d bytes a second, no pause of %v, "+
+			"and the whole body within %v. Retry, or send a smaller request", wire.BodyRate, b.maxSilence, b.timeout)
+		err = &httpError{problem: wire.BlankProblem(http.StatusRequestTimeout, detail)}
+	}
+
+	if b.memory != nil && n > 0 {
+		if budgetErr := b.memory.Resize(int(b.memory.Size()) + 2*n); budgetErr != nil {
+			return n, budgetErr
+		}
+	}
+	return n, err
+}
+
+// ReadBody reads a whole body of up to maxBytes. It refuses a longer one without reading the rest, because 413 takes precedence
+// over errors in the content. memory grows with the bytes received. It may be nil for a body that fits into
+// RequestBytes, the amount that every request reserves anyway.
+//
+// The error's kind is TooLarge or Invalid, or that of the memory budget.
+func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {
+	r := c.Request()
+	if r.ContentLength > int64(maxBytes) {
+		return nil, registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
+			r.ContentLength, maxBytes)
+	}
+
+	var buf bytes.Buffer
+	if r.ContentLength > 0 {
+		const maxPreallocated = 4 << 10 // the announced bytes may never come
+		buf.Grow(min(int(r.ContentLength), maxPreallocated) + bytes.MinRead)
+	}
+	body := newTimedBody(c, &s.config)
+	body.memory = memory
+	n, err := buf.ReadFrom(io.LimitReader(body, int64(maxBytes)+1))
+	switch {
+	case n > int64(maxBytes):
+		return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", maxBytes)
+	case err != nil:
+		return nil, BodyReadError(err)
+	}
+
+	// While the body was on its way, Server.withBody reserved only a small amount for the request. Reserve the full amount now.
+	if h, ok := c.Get(announcedKey).(*limit.Reservation); ok {
+		if err := h.Resize(RequestBytes); err != nil {
+			return nil, err
+		}
+	}
+	return buf.Bytes(), nil
+}
+
+// BodyReadError returns the error for a body that could not be read to its end.
+func BodyReadError(err error) error {
+	if _, isHTTP := errors.AsType[*httpError](err); isHTTP || registry.KindOf(err) != registry.Internal {
+		return err
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return Invalid("the request body ends before its announced length")
+	}
+	return Invalid("the request body could not be read: the connection failed")
+}
+
+// quoted quotes a client's input for an error message, and truncates it to 80 bytes.
+func quoted(s string) string {
+	if len(s) > 80 {
+		return strconv.Quote(s[:80]) + "…"
+	}
+	return strconv.Quote(s)
+}

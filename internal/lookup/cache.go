@@ -1,0 +1,261 @@
+package lookup
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"hash/maphash"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/labstack/echo/v5"
+	"github.com/maypok86/otter/v2"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file has the cache of rendered responses, and the code that sends them.
+//
+// Two kinds of server use it. A registry node renders a record from the rows of its own database. A resolver renders it from a
+// proof that it has fetched from the record's registry. Nothing evicts an entry when its record changes. Instead, each entry
+// remembers what it was rendered from, and each hit checks that this source is still current.
+
+// representation is a form in which a record is rendered.
+type representation uint8
+
+const (
+	asRecord       representation = iota // GET /v1/records/{did}
+	asResolution                         // application/did-resolution
+	asDID                                // application/did
+	asDIDJSON                            // application/did+json
+	asDIDLD                              // application/did+ld+json
+	asDereferenced                       // application/did-url-dereferencing
+	asJWKSet                             // GET /v1/records/{did}/jwks
+
+	// The JWK Set with the parameter accredited, for each role.
+	asProviderKeys
+	asDestinationKeys
+	asAttestorKeys
+)
+
+// rendered is a complete response, except for the freshness headers (AsOf). Requests share it, so it is immutable.
+type rendered struct {
+	status int
+	body   []byte
+	stamp  view.Stamp  // on a node: the versions of the database rows that body was rendered from
+	proof  *view.Proof // in a resolver: the proof that body was rendered from
+	// expires is the body's member finalAt: the time until which the record's last change can be undone. After it, the
+	// member must be left out, so the body is outdated. 0: the body does not expire.
+	expires registry.Millis
+
+	// Preformatted header values. A nil value is not sent.
+	contentType, length, etag, vary, coding, incomplete []string
+}
+
+// autoLengthBytes is the longest body for which net/http sets Content-Length itself. It is the size of net/http's buffer.
+const autoLengthBytes = 2048
+
+// newRendered adds the headers to a body. The ETag is a hash of the body, so it is the same on every node of a country.
+func newRendered(status int, contentType, vary []string, body []byte, v *view.Record, now registry.Millis) *rendered {
+	a := &rendered{
+		status: status, body: body, contentType: contentType, vary: vary,
+		etag:  []string{etagOf(body, v.Proof)},
+		stamp: v.Stamp, proof: v.Proof,
+	}
+	// Responses without Vary always set their length. The others, which include DID Resolution (the hot path), leave a short
+	// body's length to net/http.
+	if vary == nil || len(body) > autoLengthBytes {
+		a.length = []string{strconv.Itoa(len(body))}
+	}
+	if showsFinalAt(v, now) {
+		a.expires = v.FinalAt
+	}
+	return a
+}
+
+// etagOf returns the ETag of a response. proved is nil on a node.
+//
+// A resolver's response contains a summary of its proof, with the time and the log size of a checkpoint. These two change with
+// each new checkpoint, even if the record does not. They are left out of the hash, which makes the tag weak (RFC 9110,
+// section 8.8.1). A 304 still gives the new age, in the header Dcann-Staleness.
+func etagOf(body []byte, proved *view.Proof) string {
+	etag := append(make([]byte, 0, 36), '"')
+	if proved != nil {
+		var p wire.Proof
+		_ = wire.Decode(proved.JSON, &p) // this server has encoded it
+		p.AsOf = 0
+		p.Size = 0
+		timeless, _ := wire.Encode(p)
+
+		// Hash the body with the timeless proof in place of the real one. The hash covers "stale" and "incomplete" even where
+		// only a header reports them. If they change, the client must get a full response: a 304 cannot remove a cached header.
+		body = bytes.Replace(body, proved.JSON, nil, 1)
+		body = append(body, timeless...)
+		body = append(body, proved.Incomplete...)
+		etag = append(etag[:0], `W/"`...)
+	}
+
+	sum := sha256.Sum256(body)
+	return string(append(hex.AppendEncode(etag, sum[:16]), '"'))
+}
+
+// send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not
+// met. This is the hot path, so it only assigns preformatted values.
+func (s *resolveHandlers) send(c *echo.Context, a *rendered, at AsOf) error {
+	notModified := false
+	if a.status == http.StatusOK {
+		var err error
+		if notModified, err = evalPreconditions(c.Request(), a.etag[0]); err != nil {
+			return err
+		}
+	}
+
+	w := c.Response()
+	h := w.Header()
+	// Each header costs time on this path. So two headers are left out: nosniff, which the media types
+	// of these answers do not need, and Content-Length where net/http adds it.
+	h["Access-Control-Allow-Origin"] = valueAnyOrigin
+	h["Access-Control-Expose-Headers"] = valueExposed
+	h["Cache-Control"] = valueRevalidate
+	at.incomplete = a.incomplete
+	s.proved(at, a.proof).Put(h)
+	h["Etag"] = a.etag
+	if a.vary != nil {
+		h["Vary"] = a.vary
+	}
+	if notModified {
+		w.WriteHeader(http.StatusNotModified)
+		return nil
+	}
+
+	h["Content-Type"] = a.contentType
+	if a.length != nil {
+		h["Content-Length"] = a.length
+	}
+	if a.coding != nil {
+		h["Content-Encoding"] = a.coding
+	}
+
+	if len(a.body) > RequestBytes {
+		return s.sendLong(c, a)
+	}
+	w.WriteHeader(a.status)
+	_, _ = w.Write(a.body) // an error means that the client has disconnected
+	return nil
+}
+
+// sendLong writes a body that is longer than RequestBytes, the memory that every request reserves. It reserves the body's size
+// in addition. Only openapi.yaml and records with many vault endpoints are that long.
+func (s *resolveHandlers) sendLong(c *echo.Context, a *rendered) error {
+	memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}
+	defer memory.Release()
+	if err := memory.Resize(len(a.body)); err != nil {
+		return err
+	}
+
+	w := NewStream(c, s.config.WriteTimeout)
+	c.Response().WriteHeader(a.status)
+	_ = w.Write(a.body)
+	return nil
+}
+
+// cacheKey identifies a response. Only valid identifiers become keys, so a cache hit needs no parsing of the identifier.
+type cacheKey struct {
+	id registry.ID
+	as representation
+}
+
+// cache holds rendered responses, up to a number of bytes.
+type cache struct {
+	answers *otter.Cache[cacheKey, *rendered]
+
+	// doorkeeper admits a response only at its second request, as in TinyLFU. Otherwise a scan of all passports would evict
+	// the popular entries. Each slot holds a fingerprint of the last key that hashed to it.
+	seed       maphash.Seed
+	doorkeeper [1 << 16]atomic.Uint32
+}
+
+// seenRecently reports whether id was requested recently in this representation, and records this request.
+func (c *cache) seenRecently(id registry.ID, as representation) bool {
+	const goldenRatio = 0x9e3779b97f4a7c15 // spreads the representations of one id over the slots
+	h := maphash.String(c.seed, string(id)) + uint64(as)*goldenRatio
+	fingerprint := uint32(h>>32) | 1 // never 0, which is an empty slot
+	slot := &c.doorkeeper[h%uint64(len(c.doorkeeper))]
+	return slot.Swap(fingerprint) == fingerprint
+}
+
+// entryOverhead is about how many bytes an entry takes besides its body: the key, the header values and the cache's node.
+const entryOverhead = 600
+
+func (a *rendered) weight() uint32 {
+	if a.proof != nil { // a resolver's entry also keeps its proof
+		return uint32(len(a.body) + 2*entryOverhead)
+	}
+	return uint32(len(a.body) + entryOverhead)
+}
+
+// newCache returns a cache that drops an entry after idleTime without a request, or only for lack of room if that is 0.
+func newCache(maxBytes int64, idleTime time.Duration) (*cache, error) {
+	if maxBytes == 0 {
+		return nil, nil
+	}
+
+	options := &otter.Options[cacheKey, *rendered]{
+		MaximumWeight: uint64(maxBytes),
+		Weigher:       func(_ cacheKey, a *rendered) uint32 { return a.weight() },
+	}
+	if idleTime > 0 {
+		options.ExpiryCalculator = otter.ExpiryAccessing[cacheKey, *rendered](idleTime)
+	}
+	answers, err := otter.New(options)
+	if err != nil {
+		return nil, err
+	}
+	return &cache{answers: answers, seed: maphash.MakeSeed()}, nil
+}
+
+func (c *cache) close() {
+	if c != nil {
+		c.answers.StopAllGoroutines()
+	}
+}
+
+// cached returns the cached response for id, if it is still valid. fresh means that the client demands the newest data. A node
+// can still use its entry then, because it checks the entry against its database. A resolver cannot: only the registry knows
+// whether the record has changed.
+func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) (*rendered, bool) {
+	if s.cache == nil {
+		return nil, false
+	}
+
+	a, ok := s.cache.answers.GetIfPresent(cacheKey{id, as})
+	if !ok || fresh && a.proof != nil {
+		return nil, false
+	}
+	if !s.records.Current(&a.stamp, a.proof) {
+		return nil, false
+	}
+	if a.expires != 0 && s.records.Now() > a.expires {
+		return nil, false
+	}
+	return a, true
+}
+
+// shouldCache reports whether the response for id should be cached: see cache.doorkeeper.
+func (s *resolveHandlers) shouldCache(id registry.ID, as representation) bool {
+	return s.cache != nil && s.cache.seenRecently(id, as)
+}
+
+// putCached caches a for id. It copies id, which would otherwise pin the whole request in memory. It also copies the body,
+// because the next request reuses its renderBuffer.
+func (s *resolveHandlers) putCached(id registry.ID, as representation, a *rendered) {
+	kept := *a
+	kept.body = bytes.Clone(a.body)
+	s.cache.answers.Set(cacheKey{registry.ID(strings.Clone(string(id))), as}, &kept)
+}

@@ -1,0 +1,269 @@
+package lookup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"runtime/debug"
+	"strconv"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/httpheader"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file turns the errors of handlers into responses and log lines.
+
+func Invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}
+
+// httpError is an error that has an HTTP status but no registry.Kind, such as 405 or 415. If header is set, the response has
+// that header with value, to say what the server accepts.
+type httpError struct {
+	problem wire.Problem
+	header  string
+	value   string
+}
+
+func (e *httpError) Error() string { return e.problem.Detail }
+
+// Unwrap returns Invalid: the request is at fault, not this node.
+func (e *httpError) Unwrap() error { return registry.Invalid }
+
+// NotServed returns the error 404 for a route that this server does not offer. detail says where to go instead.
+func NotServed(detail string) error {
+	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, detail)}
+}
+
+// panicError is a recovered panic. Both fields are only for the log.
+type panicError struct {
+	value any
+	stack []byte
+}
+
+func (p *panicError) Error() string { return fmt.Sprintf("panic: %v", p.value) }
+
+// recoverAsError stores a panic in *err. Call it with defer. It re-raises http.ErrAbortHandler, which net/http handles.
+func recoverAsError(err *error) {
+	if p := recover(); p != nil {
+		if p == http.ErrAbortHandler {
+			panic(p)
+		}
+		*err = NewPanicError(p)
+	}
+}
+
+// NewPanicError wraps the value of a panic. Call it in the deferred function that recovers, where the stack is still that of
+// the panic.
+func NewPanicError(value any) error { return &panicError{value: value, stack: debug.Stack()} }
+
+// fail is echo's error handler. It gets only the errors of echo itself, for requests that match no route.
+func (s *Server) fail(c *echo.Context, err error) {
+	rt := &Route{name: "none"}
+	if status := echo.StatusCode(err); status != 0 {
+		switch status {
+		case http.StatusMethodNotAllowed:
+			allow, _ := c.Get(echo.ContextKeyHeaderAllow).(string)
+			detail := "method " + c.Request().Method + ": expected one of " + allow
+			err = &httpError{problem: wire.BlankProblem(status, detail), header: "Allow", value: allow}
+		case http.StatusNotFound:
+			err = notFound(c)
+		}
+	}
+
+	s.reply(c, rt, err)
+	s.metrics.requests.WithLabelValues(rt.name, strconv.Itoa(ResponseOf(c).Status)).Inc()
+}
+
+// errorResponse is the response to an error.
+type errorResponse struct {
+	status      int
+	contentType string
+	body        []byte
+	retryAfter  int64
+	// retryStream is set for a browser's EventSource, which would never reconnect after an error status. It is an empty
+	// event stream that says when to retry, and is sent instead of body, with status 200.
+	retryStream []byte
+}
+
+// reply sends err as a problem document, or as an error of DID Resolution. A server error is logged with the
+// request's ID, which the client gets too. A client error is only counted, because its text may quote the client.
+func (s *Server) reply(c *echo.Context, rt *Route, err error) {
+	out := s.errorResponseFor(c, err)
+	switch out.status {
+	case http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable:
+		s.logFailure(c, rt, out.status, err)
+	}
+	if ResponseOf(c).Committed {
+		// The response has begun. Only an aborted connection tells the client that it is incomplete.
+		panic(http.ErrAbortHandler)
+	}
+
+	h := c.Response().Header()
+	// Errors have no freshness headers (AsOf), with two exceptions. A 404 keeps those that its handler has set, because the
+	// absence of a record can be out of date too. A retry stream has them like any other event stream.
+	var at AsOf
+	if out.status == http.StatusNotFound {
+		at = AsOf{Index: h["Dcann-Index"], Staleness: h["Dcann-Staleness"], Sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}
+	}
+	if out.retryStream != nil {
+		out = errorResponse{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.retryStream}
+		at = s.resolves.records.AsOf()
+	}
+
+	// Drop the headers that the handler has set for a successful response. A server that is stopping sets Connection.
+	maps.DeleteFunc(h, func(name string, _ []string) bool { return name != "Connection" })
+	if rt.Vary != nil {
+		h["Vary"] = rt.Vary
+	}
+	SetCommonHeaders(h)
+	if at.Staleness != nil {
+		at.Put(h)
+	}
+	h["Cache-Control"] = ValueNoStore
+	if out.body != nil {
+		h["Content-Type"] = []string{out.contentType}
+		h["Content-Length"] = []string{strconv.Itoa(len(out.body))}
+	}
+	if out.retryAfter > 0 {
+		h["Retry-After"] = []string{strconv.FormatInt(out.retryAfter, 10)}
+	}
+	if he, ok := errors.AsType[*httpError](err); ok && he.header != "" {
+		h[he.header] = []string{he.value}
+	}
+	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(UnreadKey) != nil
+	if bodyUnread {
+		h["Connection"] = []string{"close"} // so that the rest of the body need not be read
+	}
+
+	// Renew the write deadline, which may have expired during a long batch. Set a read deadline too, because net/http may
+	// drain the rest of the body. The errors are ignored: in tests there is no connection.
+	control := http.NewResponseController(ResponseOf(c).ResponseWriter)
+	_ = control.SetReadDeadline(time.Now().Add(wire.HeaderTimeout))
+	_ = control.SetWriteDeadline(time.Now().Add(s.config.WriteTimeout))
+	c.Response().WriteHeader(out.status)
+	_, _ = c.Response().Write(out.body)
+}
+
+// errorResponseFor renders err.
+func (s *Server) errorResponseFor(c *echo.Context, err error) errorResponse {
+	if re, ok := errors.AsType[*resolutionError](err); ok {
+		contentType, body, err := re.render()
+		if err == nil {
+			return errorResponse{status: re.code.Status(), contentType: contentType, body: body}
+		}
+	}
+
+	problem := s.problem(err)
+	if problem.Status == http.StatusNotModified {
+		return errorResponse{status: problem.Status}
+	}
+	if problem.Status >= 500 {
+		problem.Instance = instance(RequestID(c))
+	}
+
+	body, encErr := wire.Encode(problemBody(c, problem))
+	if encErr != nil { // the text is not UTF-8, which no message should quote
+		body = []byte(`{"type":"about:blank","title":"Internal Server Error","status":500}`)
+	}
+	out := errorResponse{status: problem.Status, contentType: wire.TypeProblem, body: body, retryAfter: problem.RetryAfter}
+	if s.options.RetryStream != nil {
+		out.retryStream = s.options.RetryStream(c.Request(), problem)
+	}
+	return out
+}
+
+// problem returns the problem document for err.
+func (s *Resources) problem(err error) wire.Problem {
+	if he, ok := errors.AsType[*httpError](err); ok {
+		p := he.problem
+		p.Cause = string(cause.Of(err))
+		return p
+	}
+	_, hasKind := errors.AsType[*registry.Error](err)
+	if !hasKind && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
+		err = registry.Errorf(registry.Unavailable, "the request timed out")
+	}
+
+	p := wire.ProblemOf(err)
+	if p.Status == http.StatusMisdirectedRequest && s.config.Endpoints != nil {
+		p.Endpoints = s.config.Endpoints(p.Country)
+	}
+	if p.Status == http.StatusServiceUnavailable && p.RetryAfter == 0 {
+		p.RetryAfter = 1 // Unavailable always says when to ask again
+	}
+	return p
+}
+
+// logFailure logs a server error: always a 500, and a 502 or 503 only if LogUnanswered is set. Otherwise package requestlog
+// writes a line without the error's text. Either way, those lines are rate-limited, and a failed readiness probe is logged at most
+// once a minute.
+func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
+	w := ResponseOf(c).ResponseWriter
+	if status != http.StatusInternalServerError && !s.options.LogUnanswered {
+		requestlog.SetReason(w, cmp.Or(errtext.Cause(err), string(registry.KindOf(err))))
+		return
+	}
+
+	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.Claim(w), err)...)
+	switch {
+	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
+		s.Log.Error("request failed", args...)
+	case c.Request().Context().Err() != nil: // the client may have disconnected
+	case rt.name == wire.PathReady:
+		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
+			s.Log.Log(context.Background(), requestlog.UnansweredLevel(w), "not ready", args...)
+		}
+	default:
+		requestlog.LogUnanswered(w, s.Log, s.unansweredLevel(w, err), args...)
+	}
+}
+
+// unansweredLevel returns the level for a line about a 502 or 503.
+func (s *Server) unansweredLevel(w http.ResponseWriter, err error) slog.Level {
+	if s.options.IsRoutine != nil && s.options.IsRoutine(err) {
+		return slog.LevelInfo
+	}
+	return requestlog.UnansweredLevel(w)
+}
+
+// failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
+func failureAttrs(requestID string, err error) []any {
+	args := []any{"request_id", requestID, "error", errtext.Full(err)}
+	if p, ok := errors.AsType[*panicError](err); ok {
+		args = append(args, "stack", string(p.stack))
+	}
+	return args
+}
+
+// LineProblem returns the problem document for one line of a batch. An internal error is logged with the
+// request's ID, which the line gives, too. The log must never contain the identifier of a record.
+func (s *Resources) LineProblem(requestID string, err error) wire.Problem {
+	problem := s.problem(err)
+	if problem.Status == http.StatusInternalServerError {
+		s.Log.Error("an operation in a batch request failed", failureAttrs(requestID, err)...)
+		problem.Instance = instance(requestID)
+	}
+	return problem
+}
+
+// instance returns the URI of a request for a problem document.
+func instance(requestID string) string { return httpheader.RequestURN + requestID }
+
+// UnreadKey is set in an *echo.Context if the body was not read to its end.
+const UnreadKey = "unread"
+
+// RequestID returns the ID of the request. It generates one at the first call, because most requests need none.
+func RequestID(c *echo.Context) string { return requestlog.ID(ResponseOf(c).ResponseWriter) }

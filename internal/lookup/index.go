@@ -1,0 +1,84 @@
+package lookup
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"html/template"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/readiness"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file serves the home page. It shows only what /readyz, the registry's description and the published checkpoint make
+// public. It asks no other server, so it also works on a node without a leader.
+
+// indexHTML has relative links, because a proxy may put the server under a path.
+//
+//go:embed index.html
+var indexHTML string
+
+func parseIndex(words template.FuncMap) *template.Template {
+	return template.Must(template.New("index").Funcs(words).Parse(indexHTML))
+}
+
+// HomePage is the content of the home page.
+type HomePage struct {
+	Resolver  bool
+	Countries []registry.Country // a node has one, or none before its first policy
+	Health    readiness.Report
+	Contact   string
+
+	Voters     Voters        // zero at a resolver
+	Checkpoint *Checkpoint   // nil at a resolver, and before a node's first checkpoint
+	Age        time.Duration // of Checkpoint
+}
+
+// Checkpoint is what the home page shows of a node's published checkpoint.
+type Checkpoint struct {
+	Size int64
+	Time time.Time
+}
+
+// Voters is a node's view of the voters in its cluster.
+type Voters struct {
+	Total      int
+	Lost       []string // the names of those that it cannot reach
+	Leaderless bool     // it has had no leader for longer than an election takes
+}
+
+// Reached returns the number of voters that the node reaches, including itself.
+func (v Voters) Reached() int { return v.Total - len(v.Lost) }
+
+// WritesStopped reports whether the node has nobody to commit a write.
+func (v Voters) WritesStopped() bool {
+	return v.Total > 0 && (v.Leaderless || 2*v.Reached() <= v.Total)
+}
+
+// ExampleID returns a well-formed identifier that no record can have: its hash is all zeros.
+func (p HomePage) ExampleID() string {
+	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
+}
+
+// ServeHome registers the page at /. words are the explorer's template functions, so that all pages write countries, numbers
+// and times alike. describe returns the parts that differ between nodes and resolvers.
+func (s *Server) ServeHome(words template.FuncMap, describe func(context.Context) HomePage) {
+	indexTemplate := parseIndex(words)
+	s.Route([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {
+		content := describe(c.Request().Context())
+		content.Health = s.report(s.config.Checks())
+		content.Contact = s.config.Contact
+
+		var page bytes.Buffer
+		if err := indexTemplate.Execute(&page, content); err != nil {
+			return err
+		}
+
+		return s.resolves.static("text/html; charset=utf-8", page.Bytes())(c)
+	})
+}

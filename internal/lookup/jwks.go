@@ -1,0 +1,148 @@
+package lookup
+
+import (
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v5"
+	"github.com/mr-tron/base58"
+
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+var valueJWKSet = []string{wire.TypeJWKSet}
+
+// jwks answers GET /v1/records/{did}/jwks with the keys that may sign now, as a JWK Set (RFC 7517). These are a passport's keys
+// for signing grants, or an organisation's signing keys. The set leaves out retired keys, and keys that are only for
+// authentication, because a JOSE library accepts every key of a set.
+func (s *resolveHandlers) jwks(c *echo.Context) error {
+	q, fresh, err := ParseReadQuery(c.Request(), wire.ParamHint, wire.ParamAccredited)
+	if err != nil {
+		return err
+	}
+	if !q.Has(wire.ParamAccredited) {
+		return s.serveRecord(c, q, fresh, asJWKSet, renderJWKSet)
+	}
+
+	role := registry.Role(q.Get(wire.ParamAccredited))
+	as, known := accreditedSets[role]
+	if !known {
+		return Invalid("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
+	}
+	if fresh.Consistency == wire.Stale { // a node that is cut off may have missed a revocation
+		fresh.Consistency = wire.Bounded
+	}
+	return s.serveRecord(c, q, fresh, as, func(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
+		return renderAccreditedSet(buffer, v, role, now)
+	})
+}
+
+var accreditedSets = map[registry.Role]representation{
+	registry.RoleProvider:  asProviderKeys,
+	registry.RoleRecipient: asDestinationKeys,
+	registry.RoleAttestor:  asAttestorKeys,
+}
+
+// renderAccreditedSet is renderJWKSet for a client that trusts only an organisation that is active in a role. The set of any
+// other record is empty. A JOSE library ignores the header Dcann-Stale, so a stale answer becomes an error.
+func renderAccreditedSet(buffer []byte, v *view.Record, role registry.Role, now registry.Millis) (*rendered, error) {
+	if v.Proof != nil && v.Proof.Stale {
+		return nil, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
+			Detail: fmt.Sprintf("cannot confirm that %s is still accredited, because its registry is not serving a current proof: try again", v.ID)}
+	}
+
+	o := v.Organisation
+	if o == nil || o.OrgStatus != registry.OrgActive || !o.Record.HasRole(role) {
+		v.Keys = nil
+	}
+	return renderJWKSet(buffer, v, now)
+}
+
+// renderJWKSet is a recordRenderer. A passport that has moved is an error, not an empty set: it has keys in its new country.
+// A suspended or revoked organisation has an empty set, because a JOSE library sees no status. Its record still lists the keys.
+func renderJWKSet(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
+	if v.Status == registry.Moved {
+		return nil, movedAway(v)
+	}
+
+	if o := v.Organisation; o != nil && (o.OrgStatus == registry.OrgSuspended || o.OrgStatus == registry.OrgRevoked) {
+		v.Keys = nil
+	}
+
+	var set struct {
+		Keys []jwk `json:"keys"`
+	}
+	for i := range v.Keys {
+		key := &v.Keys[i]
+		if v.Status != registry.Active || !asserts(key) {
+			continue
+		}
+
+		public, err := jwkOf(v.ID, key)
+		if err != nil {
+			return nil, err
+		}
+		set.Keys = append(set.Keys, public)
+	}
+	return newRendered(http.StatusOK, valueJWKSet, nil, AppendJSON(buffer, &set), v, now), nil
+}
+
+// jwk is a public key in a JWK Set.
+type jwk struct {
+	ID        string `json:"kid"`
+	Use       string `json:"use"`
+	Algorithm string `json:"alg,omitzero"`
+	Type      string `json:"kty"`
+	Curve     string `json:"crv"`
+	X         string `json:"x"`
+	Y         string `json:"y,omitzero"`
+}
+
+// jwkOf converts one key. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
+//
+// Some libraries use only a key that has alg. An Ed25519 key has none, since no value suits all. Our JWS headers have the alg Ed25519
+// (RFC 9864). The library jose then skips a key whose alg is EdDSA, while PyJWT skips a key whose alg is Ed25519.
+func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
+	x, y, err := coordinates(key.Key)
+	if err != nil {
+		return jwk{}, err
+	}
+
+	id := fragmentURL(owner, key.ID)
+	encode := base64.RawURLEncoding.EncodeToString
+	if y == nil {
+		return jwk{ID: id, Use: "sig", Type: "OKP", Curve: "Ed25519", X: encode(x)}, nil // RFC 8037
+	}
+	// RFC 7518, section 6.2
+	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil
+}
+
+// coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. The key was validated when its
+// operation was accepted. jws.ParseMultikey would do that again, which takes longer than all the rest of a lookup.
+func coordinates(key jws.Multikey) (x, y []byte, err error) {
+	// A Multikey is "z", followed by the base58 of a two-byte codec and the public key.
+	const codecBytes, coordinateBytes = 2, 32
+	raw, err := base58.Decode(strings.TrimPrefix(string(key), "z"))
+	if err != nil || len(raw) < codecBytes {
+		return nil, nil, fmt.Errorf("the stored key %q is not a Multikey", key)
+	}
+
+	point := raw[codecBytes:]
+	if len(point) == ed25519.PublicKeySize {
+		return point, nil, nil
+	}
+
+	px, py := elliptic.UnmarshalCompressed(elliptic.P256(), point)
+	if px == nil {
+		return nil, nil, fmt.Errorf("the stored key %q is neither an Ed25519 nor a P-256 key", key)
+	}
+	return px.FillBytes(make([]byte, coordinateBytes)), py.FillBytes(make([]byte, coordinateBytes)), nil
+}

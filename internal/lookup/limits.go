@@ -1,0 +1,82 @@
+package lookup
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Limits are the rate limits and concurrency budgets for clients. They are kept only in memory.
+type Limits struct {
+	limit.Clients
+
+	Requests, Creations *limit.Rates   // nil: no limit
+	Scrapes             *limit.Rates   // for /metrics, which is more expensive than other reads
+	networks            []networkQuota // replace creations for their addresses; the first match counts
+
+	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
+	// batches of identifiers, and expensive responses (pages).
+	Memory, Streams, Batches, Resolves, Pages *limit.Budget
+}
+
+// The rate and the burst at which one address may read /metrics.
+const (
+	ScrapesPerSecond = 2
+	ScrapeBurst      = 20
+)
+
+func newLimits(c Config, m *metrics) *Limits {
+	l := &Limits{
+		Clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
+		Scrapes:  limit.NewRates(ScrapesPerSecond, ScrapeBurst),
+		Memory:   newBudget(m, "memory", "responses", c.MemoryBytes, c.MemoryBytes),
+		Streams:  newBudget(m, "streams", "streams of events", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
+		Batches:  newBudget(m, "batches", "batches of operations", limit.NoTotal, wire.MaxBatchesPerAddress),
+		Pages:    newBudget(m, "pages", "pages of histories or organisations", limit.NoTotal, wire.MaxPagesPerAddress),
+		Resolves: newBudget(m, "resolves", "batches of identifiers", limit.NoTotal, wire.MaxResolvesPerAddress),
+	}
+
+	if n := c.RequestsPerSecond; n > 0 {
+		perSecond := float64(n)
+		burst := float64(2 * n)
+		l.Requests = limit.NewRates(perSecond, burst)
+	}
+	l.Creations = hourlyRates(c.CreationsPerHour)
+	l.networks = newNetworkQuotas(c.CreationsByNetwork)
+	return l
+}
+
+// request counts a request as n requests, or refuses it. The error's kind is Quota.
+func (l *Limits) request(from limit.Source, n float64) error {
+	if wait := l.Requests.Take(from, n, time.Now()); wait > 0 {
+		return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
+			Detail: "too many requests from this address: see requestsPerSecond at /.well-known/dcann-registry"}
+	}
+	return nil
+}
+
+// Charge counts an accepted request as n more requests, for the work that it has caused. It gives back a negative amount,
+// because Give, unlike Take, never refuses.
+func (l *Limits) Charge(from limit.Source, n int) { l.Requests.Give(from, -float64(n), time.Now()) }
+
+// CountCreation counts one new record against the client's limit. The caller calls refund if no record was created after all.
+// The error's kind is Quota.
+func (l *Limits) CountCreation(r *http.Request) (refund func(), err error) {
+	from := l.Source(r)
+	addr, _ := l.Address(r)
+	for _, q := range l.networks {
+		if !from.Exempt && q.Network.Contains(addr) {
+			return q.creation()
+		}
+	}
+
+	if wait := l.Creations.Take(from, 1, time.Now()); wait > 0 {
+		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,
+			Detail: "too many records created from this address: see creationsPerHour at /.well-known/dcann-registry"}
+	}
+	return func() { l.Creations.Give(from, 1, time.Now()) }, nil
+}

@@ -1,0 +1,84 @@
+package lookup
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// NetworkLimit is how many records all addresses of a network together may create per hour.
+type NetworkLimit struct {
+	Network netip.Prefix
+	PerHour int // negative: no limit; never 0
+}
+
+// String returns the limit as NETWORK=NUMBER.
+func (n NetworkLimit) String() string { return fmt.Sprintf("%s=%d", n.Network, n.PerHour) }
+
+// networkQuota counts the creations of one network.
+type networkQuota struct {
+	NetworkLimit
+	rates *limit.Rates // has only the bucket of wholeNetwork; nil: no limit
+}
+
+var wholeNetwork limit.Source
+
+// newNetworkQuotas returns the quotas with the longest prefixes first.
+func newNetworkQuotas(limits []NetworkLimit) (all []networkQuota) {
+	for _, n := range limits {
+		all = append(all, networkQuota{n, hourlyRates(n.PerHour)})
+	}
+	slices.SortStableFunc(all, func(a, b networkQuota) int { return cmp.Compare(b.Network.Bits(), a.Network.Bits()) })
+	return all
+}
+
+// hourlyRates allows n an hour, which may all come at once. It returns nil, no limit, unless n is positive.
+func hourlyRates(n int) *limit.Rates {
+	if n <= 0 {
+		return nil
+	}
+	return limit.NewRates(float64(n)/time.Hour.Seconds(), float64(n))
+}
+
+// creation is limits.creation for a client in this network.
+func (q networkQuota) creation() (refund func(), err error) {
+	if wait := q.rates.Take(wholeNetwork, 1, time.Now()); wait > 0 {
+		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,
+			Detail: fmt.Sprintf("too many records created from this network: the registry's operator allows %d an hour", q.PerHour)}
+	}
+	return func() { q.rates.Give(wholeNetwork, 1, time.Now()) }, nil
+}
+
+// Limited returns the clients that have less than a tenth of a rate limit left. Addresses are personal data: show them only to
+// the operator, and do not log them.
+func (s *Server) Limited() wire.LimitReport {
+	now := time.Now()
+	report := wire.LimitReport{
+		Requests:  networkNames(s.Limits.Requests.Exhausted(now)),
+		Creations: networkNames(s.Limits.Creations.Exhausted(now)),
+	}
+	for _, q := range s.Limits.networks {
+		if len(q.rates.Exhausted(now)) > 0 {
+			report.Networks = append(report.Networks, q.Network.String())
+		}
+	}
+	return report
+}
+
+func networkNames(networks []netip.Prefix) (names []string) {
+	for _, network := range networks {
+		if network.IsValid() {
+			names = append(names, network.String())
+		} else {
+			names = append(names, "unknown") // a trusted proxy has sent an address that cannot be read
+		}
+	}
+	return names
+}

@@ -1,0 +1,137 @@
+package lookup
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// A page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
+// semaphore (PageTokens) lets only a few be rendered at a time. Each is rendered in steps, with a pause after each step if the
+// machine is overloaded. A page ends with the step that reaches the client's limit or wire.MaxPageBytes.
+//
+// PageStep is the number of entries in one step.
+const PageStep = 16
+
+// NoEntryLimit is the maxEntries of a page whose renderer decides by itself where to end, and does not call page.next.
+const NoEntryLimit = 0
+
+// Page is a page that is being rendered, with its reservation in the memory budget.
+type Page struct {
+	Body   []byte
+	Memory limit.Reservation
+	Left   int // how many more entries it may have
+
+	ContentType []string // nil: JSON
+
+	throttle *Throttle
+	began    time.Time     // the start of the current step
+	paused   time.Duration // the sum of all pauses
+}
+
+// ServePage calls render to fill a page of at most maxEntries entries, and sends it with the freshness headers at.
+func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render func(context.Context, *Page) error) error {
+	ctx := c.Request().Context()
+	p := &Page{Memory: limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}, Left: maxEntries}
+	defer p.Memory.Release()
+	if err := s.renderPage(ctx, p, render); err != nil {
+		return at.MarkNotFound(c, err)
+	}
+	return p.Send(c, s, at)
+}
+
+// renderPage acquires the semaphore, and renders the page. One address may have only a few pages waiting, so that it cannot
+// starve other clients.
+func (s *Resources) renderPage(ctx context.Context, p *Page, render func(context.Context, *Page) error) error {
+	if err := s.Limits.Pages.Take(p.Memory.From, 1); err != nil {
+		return err
+	}
+	defer s.Limits.Pages.Give(p.Memory.From, 1)
+
+	select {
+	case s.PageTokens <- struct{}{}:
+	case <-time.After(wire.MaxWait):
+		return registry.Errorf(registry.Unavailable, "too many requests for pages of histories, proofs and organisations: retry, "+
+			"or use another node")
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { <-s.PageTokens }()
+
+	p.throttle = &s.Throttle
+	p.began = time.Now()
+	defer p.pauseAfterStep()
+	return render(ctx, p)
+}
+
+// pauseAfterStep pauses if the machine is overloaded. Without pauses, a page can keep a processor busy for a tenth of a second.
+// The pauses of one page add up to at most maxPause, because other pages wait for the semaphore meanwhile.
+func (p *Page) pauseAfterStep() {
+	delay := min(p.throttle.pauseFor(time.Since(p.began)), maxPause-p.paused)
+	p.throttle.pause(delay)
+	p.paused += delay
+	p.began = time.Now()
+}
+
+// NextStep returns how many entries the next step may have. 0 means that the page is full.
+func (p *Page) NextStep() int {
+	if len(p.Body) >= wire.MaxPageBytes {
+		return 0
+	}
+	return min(p.Left, PageStep)
+}
+
+// EndStep ends a step of n entries. The error is that of the memory budget, or that of ctx if the client has disconnected.
+func (p *Page) EndStep(ctx context.Context, n int) error {
+	p.Left -= n
+	p.pauseAfterStep()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	// Every request has reserved RequestBytes. A page that outgrows this reserves its maximum size at once. If pages reserved
+	// bit by bit, they could use up the budget together, and none could finish.
+	reserved := p.Memory.Size() > 0
+	if reserved || len(p.Body) <= RequestBytes {
+		return nil
+	}
+	return p.Memory.Resize(wire.MaxPageBytes)
+}
+
+// CheckIn is EndStep for a page with NoEntryLimit: it pauses if necessary, notices a disconnect, and reserves memory.
+func (p *Page) CheckIn(ctx context.Context) error { return p.EndStep(ctx, 0) }
+
+// Send writes the page.
+func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
+	if p.Memory.Size() > 0 { // EndStep has reserved the maximum; adjust that to the real size
+		if err := p.Memory.Resize(cap(p.Body)); err != nil {
+			return err
+		}
+	}
+
+	w := s.NewCompressedStream(c)
+	defer w.Close()
+	h := w.Header()
+	SetCommonHeaders(h)
+	h["Content-Type"] = p.ContentType
+	if p.ContentType == nil {
+		h["Content-Type"] = ValueJSON
+	}
+	h["Cache-Control"] = ValueNoStore
+	at.Put(h)
+	h["Content-Length"] = []string{strconv.Itoa(len(p.Body))}
+
+	if err := CheckPreconditions(c.Request()); err != nil {
+		return err
+	}
+	if w.Write(p.Body) == nil { // otherwise the client has disconnected
+		_ = w.End()
+	}
+	return nil
+}

@@ -1,0 +1,49 @@
+package lookup
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// newPageLimiter returns just enough of a server to call renderPage, with one token.
+func newPageLimiter() *Resources {
+	return &Resources{PageTokens: make(chan struct{}, 1), Limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
+}
+
+// TestCancelledPageStopsWaitingForToken checks that nothing is rendered for a client that has gone.
+func TestCancelledPageStopsWaitingForToken(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newPageLimiter()
+		s.PageTokens <- struct{}{}
+		ctx, hangUp := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() { ended <- s.renderPage(ctx, new(Page), nil) }()
+		synctest.Wait()
+		hangUp()
+		if err := <-ended; !errors.Is(err, context.Canceled) || s.Limits.Pages.Used() != 0 {
+			t.Errorf("got %v with %d pages waiting, want context.Canceled and 0", err, s.Limits.Pages.Used())
+		}
+	})
+}
+
+// TestPageWaitsTenSecondsForToken checks that a page which gets no turn for 10 s is refused with 503.
+func TestPageWaitsTenSecondsForToken(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newPageLimiter()
+		s.PageTokens <- struct{}{}
+		began := time.Now()
+		err := s.renderPage(t.Context(), new(Page), nil)
+		if took := time.Since(began); took != 10*time.Second || registry.KindOf(err) != registry.Unavailable {
+			t.Errorf("%v after %s, want a refusal as unavailable after 10 s", err, took)
+		}
+	})
+}

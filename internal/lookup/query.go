@@ -1,0 +1,128 @@
+package lookup
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file parses query parameters. All its errors have the kind Invalid.
+
+// ParseQuery parses a query strictly. It refuses parameters that are not in allowed, or that are given twice. The
+// error's kind is Invalid.
+func ParseQuery(r *http.Request, allowed ...string) (url.Values, error) {
+	q, err := decodeQuery(r.URL.RawQuery)
+	if err != nil {
+		return nil, err
+	}
+
+	for name, values := range q {
+		if len(values) > 1 {
+			return nil, Invalid("query parameter %.40q is given %d times: expected once", name, len(values))
+		}
+		known := slices.Contains(allowed, name)
+		if !known && len(allowed) == 0 {
+			return nil, Invalid("query parameter %.40q: this path takes no parameters", name)
+		}
+		if !known {
+			return nil, Invalid("query parameter %.40q: expected one of %s", name, strings.Join(allowed, ", "))
+		}
+	}
+	return q, nil
+}
+
+func decodeQuery(raw string) (url.Values, error) {
+	q, err := url.ParseQuery(raw)
+	if err != nil {
+		return nil, Invalid("query: %.80v", err)
+	}
+	return q, nil
+}
+
+// ParseReadQuery is query for a read. It also accepts consistency and min_index, and returns them as freshness.
+func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, Freshness, error) {
+	if r.URL.RawQuery == "" {
+		return nil, Freshness{Consistency: wire.Bounded}, nil
+	}
+
+	q, err := ParseQuery(r, append(allowed, wire.ParamConsistency, wire.ParamMinIndex)...)
+	if err != nil {
+		return nil, Freshness{}, err
+	}
+	f, err := extractFreshness(q)
+	return q, f, err
+}
+
+func ParseUint(q url.Values, name string) (uint64, error) {
+	n, err := strconv.ParseInt(q.Get(name), 10, 64)
+	if err != nil || n < 0 {
+		return 0, Invalid("%s %.24q: expected an integer from 0 to 2^63-1, such as 17", name, q.Get(name))
+	}
+	return uint64(n), nil
+}
+
+// OptionalUint is ParseUint for a parameter that is 0 if it is not given.
+func OptionalUint(q url.Values, name string) (uint64, error) {
+	if !q.Has(name) {
+		return 0, nil
+	}
+	return ParseUint(q, name)
+}
+
+// ParseBool returns a parameter that is true or false, or def if it is not given.
+func ParseBool(q url.Values, name string, def bool) (bool, error) {
+	switch text := q.Get(name); {
+	case !q.Has(name):
+		return def, nil
+	case text == "true" || text == "false":
+		return text == "true", nil
+	default:
+		return def, Invalid("%s %.20q: expected true or false", name, text)
+	}
+}
+
+// ParseLimit returns the query parameter "limit", which must be between 1 and maximum. It returns def if the query has none.
+func ParseLimit(q url.Values, def, maximum int) (int, error) {
+	if !q.Has(wire.ParamLimit) {
+		return def, nil
+	}
+	n, err := ParseUint(q, wire.ParamLimit)
+	if err != nil || n < 1 || n > uint64(maximum) {
+		return 0, Invalid("limit %.24q: expected 1 to %d", q.Get(wire.ParamLimit), maximum)
+	}
+	return int(n), nil
+}
+
+func ParseBundleQuery(q url.Values) (want proof.Query, err error) {
+	if _, err := parseHint(q); err != nil {
+		return want, err
+	}
+	if want.From, err = OptionalUint(q, wire.ParamFrom); err != nil {
+		return want, err
+	}
+	if want.PolicyFrom, err = OptionalUint(q, wire.ParamPolicyFrom); err != nil {
+		return want, err
+	}
+	if q.Has(wire.ParamVersion) {
+		want.Version, err = registry.ParseOpID(q.Get(wire.ParamVersion))
+	}
+	return want, err
+}
+
+// parseHint returns the parameter hint, or "". The error's kind is Invalid.
+func parseHint(q url.Values) (registry.Country, error) {
+	if !q.Has(wire.ParamHint) {
+		return "", nil
+	}
+	hint, err := registry.ParseCountry(q.Get(wire.ParamHint))
+	if err != nil {
+		return "", Invalid("%s: %v", wire.ParamHint, err)
+	}
+	return hint, nil
+}

@@ -1,0 +1,97 @@
+package lookup
+
+import (
+	"net/http"
+	"net/url"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// record answers GET /v1/records/{did}.
+func (s *resolveHandlers) record(c *echo.Context) error {
+	q, fresh, err := ParseReadQuery(c.Request(), wire.ParamHint)
+	if err != nil {
+		return err
+	}
+	return s.serveRecord(c, q, fresh, asRecord, renderRecord)
+}
+
+// recordRenderer renders a record in one representation, for the time now. It appends the body to the empty buffer.
+type recordRenderer func(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error)
+
+func renderRecord(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
+	body := AppendRecord(buffer, v, now)
+	return newRendered(http.StatusOK, ValueJSON, nil, body, v, now), nil
+}
+
+// serveRecord answers with the record that the path names, in the representation as. It first waits until the data is as fresh
+// as the query q requires. It then sends the cached response, or else calls render.
+func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Freshness, as representation, render recordRenderer) error {
+	r := c.Request()
+	did, err := didParam(c)
+	if err != nil {
+		return err
+	}
+	hint, err := parseHint(q)
+	if err != nil {
+		return err
+	}
+
+	at, err := s.records.ReadBarrier(r.Context(), fresh)
+	if err != nil {
+		return err
+	}
+	linearizable := fresh.Consistency == wire.Linearizable
+	// The cache has only valid identifiers, so did needs no parsing for this lookup.
+	if a, ok := s.cached(registry.ID(did), as, linearizable); ok {
+		s.metrics.hits.Inc()
+		return s.send(c, a, at)
+	}
+
+	id, err := registry.ParseID(did)
+	if err != nil {
+		return err
+	}
+	v, err := s.records.View(r, Query{ID: id, Fresh: linearizable, Hint: hint, Unmarked: as != asRecord, Bare: as != asRecord})
+	if err != nil {
+		return at.MarkNotFound(c, err)
+	}
+	s.metrics.misses.Inc()
+
+	buffer := takeRenderBuffer()
+	defer buffer.release()
+	a, err := render(buffer[:0], v, s.records.Now())
+	if err != nil {
+		return err
+	}
+	if s.shouldCache(id, as) {
+		s.putCached(id, as, a)
+	}
+	return s.send(c, a, at)
+}
+
+// IDParam returns the identifier in the path. The error's kind is Invalid.
+func IDParam(c *echo.Context) (registry.ID, error) {
+	did, err := didParam(c)
+	if err != nil {
+		return "", err
+	}
+	return registry.ParseID(did)
+}
+
+// didParam returns the identifier in the path, decoded.
+func didParam(c *echo.Context) (string, error) {
+	did := c.Param("did")
+	if c.Request().URL.RawPath == "" {
+		return did, nil // echo routed by the decoded path
+	}
+	plain, err := url.PathUnescape(did)
+	if err != nil {
+		return "", Invalid("invalid identifier in the path: %.80v", err)
+	}
+	return plain, nil
+}

@@ -1,0 +1,180 @@
+package lookup
+
+import (
+	"encoding/json/v2"
+
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file renders a record as the JSON of GET /v1/records/{did}, with the append functions of json.go.
+//
+// A passport's record has strands. A strand points to a part of the person's data, in a vault that a provider runs. The signed
+// record has only each strand's digest. The strand itself, with its salt, is called its disclosure (as in SD-JWT).
+
+// audience says who reads a rendered record.
+type audience int
+
+const (
+	everybody audience = iota
+	holder             // the passport's owner; also sees disclosures, and the content of a record that is not active
+)
+
+// showsFinalAt reports whether a change can still be undone, as far as v shows. A resolver's view loses FinalAt with the first
+// proof after that time. Its clock does not count, because the change may have been undone since an earlier proof.
+func showsFinalAt(v *view.Record, now registry.Millis) bool {
+	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
+}
+
+// AppendRecord writes v as wire.Record.
+func AppendRecord(dst []byte, v *view.Record, now registry.Millis) []byte {
+	return appendRecordFor(everybody, dst, v, now)
+}
+
+// AppendPrivateRecord is AppendRecord for the passport's owner.
+func AppendPrivateRecord(dst []byte, v *view.Record, now registry.Millis) []byte {
+	return appendRecordFor(holder, dst, v, now)
+}
+
+func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Millis) []byte {
+	dst = append(dst, `{"id":`...)
+	dst = AppendString(dst, v.ID)
+	dst = AppendMember(dst, "kind", v.Kind)
+	dst = AppendMember(dst, "status", v.Status)
+	if v.To != "" { // the country to which the passport moves
+		dst = AppendMember(dst, "to", v.To)
+	}
+	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased
+		return closeProved(dst, "proof", v)
+	}
+
+	dst = AppendMember(dst, "head", v.Head)
+	dst = AppendUint(dst, "seq", v.Seq)
+	dst = AppendTime(dst, "created", v.Created)
+	dst = AppendTime(dst, "updated", v.Updated)
+	if showsFinalAt(v, now) {
+		dst = AppendTime(dst, "finalAt", v.FinalAt)
+	}
+	if v.Proof == nil { // only a node knows the position in its journal
+		dst = AppendUint(dst, "position", v.Position)
+	}
+
+	if v.Status == registry.Active || who == holder {
+		dst = append(AppendName(dst, "record"), oneLine(v.RecordJSON)...)
+		dst = appendStrands(who, dst, v.Strands)
+	}
+	if who == holder && len(v.Earlier) > 0 {
+		earlier, _ := json.Marshal(v.Earlier) // strings always encode
+		dst = append(AppendName(dst, "earlier"), earlier...)
+	}
+
+	if v.Organisation != nil {
+		dst = appendOrgStatus(AppendName(dst, "organisation"), v.Organisation)
+	}
+	if len(v.AccreditedUses) > 0 {
+		uses, _ := json.Marshal(v.AccreditedUses) // they were read from JSON
+		dst = append(AppendName(dst, "accreditedUses"), uses...)
+	}
+	if v.Proof != nil && len(v.Proof.LastEndpoints) > 0 {
+		endpoints, _ := json.Marshal(v.Proof.LastEndpoints) // they were read from JSON
+		dst = append(AppendName(dst, "lastEndpoints"), endpoints...)
+	}
+	return closeProved(dst, "proof", v)
+}
+
+// closeProved closes a JSON object. If v is from a resolver, it first adds a summary of the proof (wire.Proof) as the member name.
+func closeProved(dst []byte, name string, v *view.Record) []byte {
+	if v.Proof != nil {
+		dst = append(AppendName(dst, name), v.Proof.JSON...)
+	}
+	return append(dst, '}')
+}
+
+func AppendTime(dst []byte, name string, at registry.Millis) []byte {
+	dst = append(AppendName(dst, name), '"')
+	return append(wire.AppendTime(dst, at), '"')
+}
+
+// appendStrands writes the strands of a view. It does not reveal how many non-public strands the record has.
+func appendStrands(who audience, dst []byte, strands []view.Strand) []byte {
+	for i := range strands {
+		if i == 0 {
+			dst = append(AppendName(dst, "strands"), '[')
+		} else {
+			dst = append(dst, ',')
+		}
+		dst = appendStrand(who, dst, &strands[i])
+	}
+	if len(strands) > 0 {
+		dst = append(dst, ']')
+	}
+	return dst
+}
+
+func appendStrand(who audience, dst []byte, v *view.Strand) []byte {
+	s := &v.Strand
+	dst = append(dst, `{"id":`...)
+	dst = AppendString(dst, s.ID)
+	dst = AppendMember(dst, "digest", v.Digest)
+	dst = AppendMember(dst, "provider", s.Provider)
+	dst = AppendMember(dst, "path", s.Path)
+	dst = AppendMember(dst, "visibility", s.Visibility)
+	if len(s.Class) > 0 {
+		dst = appendStrings(AppendName(dst, "class"), s.Class)
+	}
+	if len(s.Tags) > 0 {
+		dst = appendStrings(AppendName(dst, "tags"), s.Tags)
+	}
+
+	// An acceptance is the provider's signed confirmation that the strand is in its vault.
+	if v.Acceptance != nil && v.Acceptance.Accepted {
+		dst = append(dst, `,"accepted":true`...)
+	} else {
+		dst = append(dst, `,"accepted":false`...)
+	}
+	if v.Withheld != "" { // the reason why the endpoint is not shown
+		dst = AppendMember(dst, "withheld", v.Withheld)
+	}
+	if who == holder {
+		dst = AppendMember(dst, "disclosure", v.Text)
+	}
+	if v.Withheld == "" {
+		dst = appendEndpoints(AppendName(dst, "endpoints"), s, v.Endpoints)
+	}
+	return append(dst, '}')
+}
+
+// appendEndpoints writes where a strand can be read: an array of URLs. They are ASCII and need no
+// escaping: see registry.Endpoint and registry.Strand.
+func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
+	dst = append(dst, '[')
+	for i, e := range endpoints {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendEndpoint(dst, s, e)
+	}
+	return append(dst, ']')
+}
+
+func appendEndpoint(dst []byte, s *registry.Strand, e registry.Endpoint) []byte {
+	dst = append(dst, '"')
+	dst = append(dst, e.URL...)
+	dst = append(dst, s.Path...)
+	return append(dst, '/', '"')
+}
+
+// appendOrgStatus writes wire.AccreditationStatus, the accreditation status of an organisation.
+func appendOrgStatus(dst []byte, o *view.Organisation) []byte {
+	dst = append(dst, `{"status":`...)
+	dst = AppendString(dst, o.OrgStatus)
+	dst = AppendUint(dst, "epoch", o.Epoch) // rises when the organisation's legal identity changes, as by a sale
+	if o.Since != 0 {
+		dst = AppendTime(dst, "since", o.Since)
+	}
+	if o.Reason != "" {
+		dst = AppendMember(dst, "reason", o.Reason)
+	}
+	return append(dst, '}')
+}

@@ -1,0 +1,387 @@
+package lookup
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// POST /v1/resolve splits a batch into chunks. Several goroutines render the chunks, because each may wait for the disk, and
+// the handler writes them in order. Only a few finished chunks are buffered, so that a slow client costs little memory.
+const (
+	chunkSize  = 32       // identifiers
+	ChunkBytes = 64 << 10 // a chunk of this length is written before the rest of it is rendered
+	batchWidth = 16       // goroutines of one batch
+	chunkAhead = 4        // finished chunks that are buffered, in addition to those being rendered
+	firstAhead = 2        // chunks that are rendered before the client has read one: some clients never read
+)
+
+// chunk is a part of a batch. When done is closed, out has the rendered lines, and ids the identifiers that did not fit.
+type chunk struct {
+	ids  []string
+	out  *[]byte
+	done chan struct{}
+}
+
+// buffers holds buffers for answers that are written piece by piece.
+var buffers = sync.Pool{New: func() any {
+	b := make([]byte, 0, 64<<10)
+	return &b
+}}
+
+// TakeBuffer returns an empty buffer from the pool.
+func TakeBuffer() *[]byte { return buffers.Get().(*[]byte) }
+
+// PutBuffer returns a buffer to the pool, unless it has grown large.
+func PutBuffer(b *[]byte) {
+	if cap(*b) <= 4*ChunkBytes {
+		*b = (*b)[:0]
+		buffers.Put(b)
+	}
+}
+
+// Batch is a request for many records, whose response has its headers already.
+type Batch struct {
+	Request *http.Request
+	IDs     []string           // as the client has sent them
+	Query   Query              // only Fresh and Hint are set
+	Out     LineWriter         // gets one line for each of IDs, in order
+	Memory  *limit.Reservation // of the request; a handler adds what it buffers
+
+	// BypassCache makes AppendLine look up a record even if its rendering is cached.
+	BypassCache bool
+
+	handlers  *resolveHandlers
+	requestID string // for the log
+}
+
+// BatchHandler looks up the records of a batch, and writes their lines. An error means that the response is incomplete.
+type BatchHandler func(*Batch) error
+
+// batchResolver answers for many identifiers in one request.
+type batchResolver struct {
+	*resolveHandlers
+	format Format
+}
+
+// resolveBatch answers POST /v1/resolve and POST /v1/resolve.json.
+func (s batchResolver) resolveBatch(c *echo.Context) error {
+	r := c.Request()
+	if err := ExpectType(r, wire.TypeJSON); err != nil {
+		return err
+	}
+	q, fresh, err := ParseReadQuery(r, wire.ParamHint, wire.ParamAfter)
+	if err != nil {
+		return err
+	}
+	hint, err := parseHint(q)
+	if err != nil {
+		return err
+	}
+	handle, err := s.records.BatchHandler(q)
+	if err != nil {
+		return err
+	}
+	if err := CheckPreconditions(r); err != nil {
+		return err
+	}
+
+	from := s.Limits.Source(r)
+	if err := s.Limits.Resolves.Take(from, 1); err != nil { // before the body, which may arrive slowly
+		return err
+	}
+	defer s.Limits.Resolves.Give(from, 1)
+	memory := limit.Reservation{Of: s.Limits.Memory, From: from}
+	defer memory.Release()
+
+	body, err := s.ReadBody(c, wire.MaxResolveBytes, &memory)
+	if err != nil {
+		return err
+	}
+	ids, err := ParseIdentifiers(body)
+	if err != nil {
+		return err
+	}
+	chunksInMemory := min(len(ids)/chunkSize, batchWidth+chunkAhead)
+	bodyBytes := 2 * len(body) // the text and its parsed form
+	if err := memory.Resize(bodyBytes + chunksInMemory*ChunkBytes); err != nil {
+		return err
+	}
+
+	at, err := s.records.ReadBarrier(r.Context(), fresh)
+	if err != nil {
+		return err
+	}
+	s.Limits.Charge(from, len(ids)/wire.ResolveCost) // a long batch counts as several requests in the rate limit
+	s.metrics.ids.Add(float64(len(ids)))
+
+	w := s.NewCompressedStream(c)
+	defer w.Close()
+	SetCommonHeaders(w.Header())
+	w.Header()["Content-Type"] = ValueNDJSON
+	w.Header()["Cache-Control"] = ValueNoStore
+	at.Put(w.Header())
+
+	var out LineWriter = w
+	if s.format == AsPlainJSON {
+		w.Header()["Content-Type"] = ValueJSON
+		out = &arrayStream{Stream: w}
+	}
+	how := Query{Fresh: fresh.Consistency == wire.Linearizable, Hint: hint}
+	return handle(&Batch{
+		Request: r, IDs: ids, Query: how, Out: out, Memory: &memory, handlers: s.resolveHandlers, requestID: RequestID(c),
+	})
+}
+
+// ParseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
+// first tries a fast scan. A text with escapes, or one that is not a plain array of strings, goes to the
+// strict parser. The error's kind is Invalid or TooLarge.
+func ParseIdentifiers(body []byte) ([]string, error) {
+	ids, ok := scanStrings(string(body))
+	if !ok {
+		ids = nil
+		if err := jws.DecodeJSON(body, &ids); err != nil {
+			return nil, Invalid("request body: %v: expected an array of identifiers", err)
+		}
+	}
+	if len(ids) > wire.MaxResolve {
+		return nil, registry.Errorf(registry.TooLarge, "the request body has %d identifiers: expected at most %d",
+			len(ids), wire.MaxResolve)
+	}
+	return ids, nil
+}
+
+// scanStrings splits a text like ["a","b"] without unescaping. It returns false if the text is anything else,
+// or contains escapes. The strings share the memory of text.
+func scanStrings(text string) (list []string, ok bool) {
+	i := skipSpace(text, 0)
+	if i == len(text) || text[i] != '[' {
+		return nil, false
+	}
+	const elementBytes = 72 // about the length of an identifier with its quotes and comma
+	list = make([]string, 0, min(len(text)/elementBytes+1, wire.MaxResolve+1))
+	i = skipSpace(text, i+1)
+	if i < len(text) && text[i] == ']' {
+		return list, skipSpace(text, i+1) == len(text)
+	}
+
+	for {
+		i = skipSpace(text, i)
+		if i == len(text) || text[i] != '"' {
+			return nil, false
+		}
+
+		start := i + 1
+		for i = start; i < len(text) && text[i] != '"'; i++ {
+			if c := text[i]; c == '\\' || c < ' ' || c > '~' {
+				return nil, false
+			}
+		}
+		if i == len(text) {
+			return nil, false
+		}
+
+		list = append(list, text[start:i])
+
+		i = skipSpace(text, i+1)
+		if i == len(text) {
+			return nil, false
+		}
+		switch text[i] {
+		case ',':
+			i++
+		case ']':
+			return list, skipSpace(text, i+1) == len(text)
+		default:
+			return nil, false
+		}
+	}
+}
+
+// skipSpace returns the index of the first byte from i on that is not JSON whitespace, or len(s).
+func skipSpace(s string, i int) int {
+	for ; i < len(s); i++ {
+		switch s[i] {
+		case ' ', '\n', '\t', '\r':
+		default:
+			return i
+		}
+	}
+	return i
+}
+
+// RenderInChunks is the BatchHandler for a Source that has its records on this machine. It returns when all its goroutines have
+// ended. A disconnected client is not an error.
+func (b *Batch) RenderInChunks() error {
+	ids := b.IDs
+
+	// One goroutine cuts ids into chunks, and sends each chunk to two channels. From work, one of width goroutines takes it
+	// and renders it. From order, writeInOrder takes it, waits until it is rendered, and writes it.
+	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
+	work := make(chan *chunk)
+	order := make(chan *chunk, width+chunkAhead)
+	credits := make(chan struct{}, width+chunkAhead) // each allows one more chunk to start
+	for range firstAhead {
+		credits <- struct{}{}
+	}
+
+	ctx, stop := context.WithCancel(b.Request.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		defer close(work)
+		defer close(order)
+		for len(ids) > 0 {
+			n := min(chunkSize, len(ids))
+			next := &chunk{ids: ids[:n], out: TakeBuffer(), done: make(chan struct{})}
+			ids = ids[n:]
+			select {
+			case <-credits:
+			case <-ctx.Done():
+				return
+			}
+			select {
+			case order <- next: // blocks while the client is behind
+			case <-ctx.Done():
+				return
+			}
+			work <- next // one of the goroutines below always takes it
+		}
+	})
+
+	for range width {
+		running.Go(func() {
+			for part := range work {
+				b.renderChunk(part)
+				close(part.done)
+			}
+		})
+	}
+
+	err := b.writeInOrder(ctx, order, credits)
+	stop()
+	running.Wait()
+	switch {
+	case err == nil:
+		_ = b.Out.End()
+	case errors.Is(err, ErrClientGone):
+		return nil
+	}
+	return err
+}
+
+// writeInOrder writes the chunks. Each written chunk earns two credits, so the read-ahead grows as in TCP's slow start.
+func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits chan<- struct{}) error {
+	w := b.Out
+	for part := range order {
+		w.WithoutDeadline(func() { <-part.done })
+		err := w.Write(*part.out)
+		// A chunk that reached ChunkBytes has identifiers left. Render and write these here.
+		for err == nil && len(part.ids) > 0 && ctx.Err() == nil {
+			*part.out = (*part.out)[:0]
+			w.WithoutDeadline(func() { b.renderChunk(part) })
+			err = w.Write(*part.out)
+		}
+		PutBuffer(part.out)
+		if err != nil {
+			return ErrClientGone
+		}
+
+		for range 2 {
+			select {
+			case credits <- struct{}{}:
+			default: // the read-ahead is at its maximum
+			}
+		}
+	}
+	return ctx.Err() // the last chunks may be missing
+}
+
+// renderChunk renders the next lines of part, up to ChunkBytes.
+func (b *Batch) renderChunk(part *chunk) {
+	s := b.handlers
+	s.WorkerTokens <- struct{}{} // a semaphore for all batches, so that they leave processor time for other requests
+	defer func() { <-s.WorkerTokens }()
+	defer s.Throttle.PauseAfter(time.Now())
+	var source Viewer = s.records // converted once, not for each line
+	for len(part.ids) > 0 && len(*part.out) < ChunkBytes {
+		*part.out = b.AppendLine(*part.out, part.ids[0], source)
+		part.ids = part.ids[1:]
+	}
+}
+
+// AppendLine looks did up in the cache or else at source, and writes its line (wire.ResolveLine). It is safe for concurrent use.
+// A panic becomes the error of the line: outside the handler's goroutine, it would end the process.
+func (b *Batch) AppendLine(dst []byte, did string, source Viewer) (out []byte) {
+	s := b.handlers
+	start := len(dst)
+	defer func() {
+		if p := recover(); p != nil {
+			out = b.appendRefused(dst[:start], did, NewPanicError(p))
+		}
+	}()
+
+	dst = append(dst, `{"id":`...)
+	dst = AppendString(dst, did)
+	dst = append(dst, `,"status":200,"record":`...)
+	if a, ok := s.cached(registry.ID(did), asRecord, b.Query.Fresh || b.BypassCache); ok {
+		dst = append(dst, a.body...)
+		return append(dst, '}', '\n')
+	}
+
+	id, err := registry.ParseID(did)
+	if err != nil {
+		return b.appendRefused(dst[:start], did, err)
+	}
+	how := b.Query
+	how.ID = id
+	v, err := source.View(b.Request, how)
+	if err != nil {
+		return b.appendRefused(dst[:start], did, err)
+	}
+
+	from := len(dst)
+	now := s.records.Now()
+	dst = AppendRecord(dst, v, now)
+	if s.shouldCache(id, asRecord) {
+		s.putCached(id, asRecord, newRendered(http.StatusOK, ValueJSON, nil, dst[from:], v, now))
+	}
+	if v.Proof != nil && v.Proof.Watch != nil {
+		dst = AppendJSON(append(dst, `,"watch":`...), v.Proof.Watch)
+	}
+	return append(dst, '}', '\n')
+}
+
+// appendRefused writes the line of an identifier whose lookup has failed with err.
+func (b *Batch) appendRefused(dst []byte, did string, err error) []byte {
+	problem := b.handlers.LineProblem(b.requestID, err)
+	if len(did) > maxEcho {
+		did = did[:maxEcho]
+	}
+	dst = append(dst, `{"id":`...)
+	dst = AppendString(dst, did)
+	dst = append(dst, `,"status":`...)
+	dst = strconv.AppendInt(dst, int64(problem.Status), 10)
+	dst = append(dst, `,"problem":`...)
+	return append(AppendProblem(dst, problem), '}', '\n')
+}
+
+// maxEcho is how many bytes of an invalid identifier an answer repeats.
+const maxEcho = 128
+
+func AppendProblem(dst []byte, p wire.Problem) []byte {
+	body, err := wire.Encode(p)
+	if err != nil {
+		return append(dst, `{"type":"about:blank","title":"Internal Server Error","status":500}`...)
+	}
+	return append(dst, body...)
+}

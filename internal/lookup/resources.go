@@ -1,0 +1,64 @@
+package lookup
+
+import (
+	"log/slog"
+	"runtime"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Resources is what all handlers share: the configuration, the limits, the metrics, and the semaphores for expensive work.
+type Resources struct {
+	config  Config
+	Log     *slog.Logger
+	metrics *metrics
+	Limits  *Limits
+	Closed  chan struct{} // closed by Server.Close, to end the streams
+
+	// Semaphores for work that keeps a processor busy: a goroutine sends to take a token, and receives to release it. They
+	// leave processor time for Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
+	WorkerTokens   chan struct{} // for rendering a chunk of a batch, or a short proof; large, as that may wait for the disk
+	PageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)
+	CompressTokens chan struct{} // for compressing a chunk of a response
+
+	RenderingStreams atomic.Int64 // event streams that are rendering, or waiting for their turn to render
+	Throttle         Throttle     // slows bulk work down while the machine is overloaded
+}
+
+// NewResources returns the resources for one Server. It applies the defaults of config, and registers the metrics.
+func NewResources(config Config, log *slog.Logger) *Resources {
+	config = config.withDefaults()
+	shared := &Resources{
+		config:         config,
+		Log:            log,
+		metrics:        newMetrics(config.Metrics),
+		Closed:         make(chan struct{}),
+		WorkerTokens:   make(chan struct{}, 8*UsableProcessors()),
+		PageTokens:     LongWorkTokens(),
+		CompressTokens: LongWorkTokens(),
+	}
+	shared.Limits = newLimits(config, shared.metrics)
+	shared.Throttle.closed = shared.Closed
+	shared.Throttle.InFlight = func() int64 {
+		return shared.Limits.Pages.Used() + shared.Limits.Resolves.Used() + shared.RenderingStreams.Load()
+	}
+	return shared
+}
+
+// Config returns the configuration, with its defaults.
+func (s *Resources) Config() Config { return s.config }
+
+// Refusals returns the counter of the requests that the named limit has refused.
+func (s *Resources) Refusals(limit string) prometheus.Counter {
+	return s.metrics.limited.WithLabelValues(limit)
+}
+
+// ReportInUse registers a gauge for how much of the named budget is in use.
+func (s *Resources) ReportInUse(budget string, value func() float64) { s.metrics.inUse(budget, value) }
+
+// LongWorkTokens returns a semaphore for half of the processors, which leaves the others to short requests.
+func LongWorkTokens() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
+
+// UsableProcessors returns how many goroutines can compute at once. GOMAXPROCS may be higher, so that waits for the disk overlap.
+func UsableProcessors() int { return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) }

@@ -1,0 +1,99 @@
+package lookup
+
+import (
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Server answers the HTTP requests of a node or of a resolver. It passes them to their handlers (route.go), and renders the
+// errors that these return (errors.go). A Server is safe for concurrent use, once its routes are registered.
+type Server struct {
+	*Resources
+	Echo *echo.Echo // add handlers with Route, which applies the limits
+
+	options      Options
+	handler      http.Handler // Echo, with request IDs
+	routes       []*Route
+	resolves     *resolveHandlers
+	unreadyLines *limit.Rates // of the log; monitors repeat a failed probe several times a second
+	closing      sync.Once
+}
+
+// Options has what differs between the Server of a node and that of a resolver, apart from the Source. A resolver sets none.
+type Options struct {
+	// CacheIdleTime is how long a cached response is kept without a request. 0: as long as there is room.
+	CacheIdleTime time.Duration
+
+	// Staleness returns the age of the server's data, for /readyz. It may be nil.
+	Staleness func() (age time.Duration, known bool)
+
+	// RetryStream returns an event stream to send with status 200 instead of a problem, or nil. It may be nil.
+	RetryStream func(*http.Request, wire.Problem) []byte
+
+	// LogUnanswered makes the server log a 502 or 503 with its error. A resolver must not, because its errors name DIDs.
+	LogUnanswered bool
+
+	// IsRoutine reports whether such an error deserves no warning. It may be nil.
+	IsRoutine func(error) bool
+}
+
+// NewServer returns a server with the routes of both nodes and resolvers. It opens no files and no ports.
+func NewServer(resources *Resources, from Source, options Options) (*Server, error) {
+	cache, err := newCache(resources.config.CacheBytes, options.CacheIdleTime)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &Server{
+		Resources: resources, Echo: echo.New(), options: options, unreadyLines: limit.NewRates(1.0/60, 1),
+		resolves: &resolveHandlers{Resources: resources, records: from, cache: cache},
+	}
+	s.Echo.Logger = resources.Log
+	s.Echo.HTTPErrorHandler = s.fail
+	s.handler = requestlog.Handler(s.Echo, resources.Log)
+	s.registerReads()
+	go resources.Throttle.watch()
+	return s, nil
+}
+
+// Handler returns the handler for all routes.
+func (s *Server) Handler() http.Handler { return s.handler }
+
+// Close ends the streams, so that a shutdown need not wait for them. The server goes on answering requests.
+func (s *Server) Close() {
+	s.closing.Do(func() {
+		close(s.Closed)
+		s.resolves.cache.close()
+	})
+}
+
+// registerReads registers the routes of both nodes and resolvers. Every route with GET also has HEAD. A route's
+// field vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
+func (s *Server) registerReads() {
+	get := []string{http.MethodGet, http.MethodHead}
+	post := []string{http.MethodPost}
+
+	s.Route(get, wire.PathIdentifiers+"*", s.resolves.identifier).Vary = valueVaryAccept
+	s.Route(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.resolves.identifierMissing).Vary = valueVaryAccept
+	s.Route(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).Vary = valueVaryAccept
+	s.Route(get, wire.PathRecords+":did", s.resolves.record)
+	s.Route(get, wire.PathRecords+":did"+wire.SuffixJWKS, s.resolves.jwks)
+	s.Route(post, wire.PathResolve, batchResolver{s.resolves, AsNDJSON}.resolveBatch).Vary = ValueVaryCoding
+	s.Route(post, wire.PathResolve+wire.SuffixJSON, batchResolver{s.resolves, AsPlainJSON}.resolveBatch).Vary = ValueVaryCoding
+
+	s.Route(get, wire.PathOpenAPI, s.resolves.openAPI).Vary = ValueVaryCoding
+	s.Route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
+	s.Route(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
+	s.Route(get, wire.PathLive, s.live).unlimited = true
+	s.registerReadiness()
+	metrics := s.Route(get, wire.PathMetrics, s.serveMetrics())
+	metrics.unlimited = true
+	metrics.Vary = ValueVaryBoth
+}

@@ -1,0 +1,30 @@
+package lookup
+
+import (
+	_ "embed"
+	"net/http"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// termsPage documents the JSON-LD terms of wire.Namespace. Each heading has its term as its HTML id, so that a term's IRI
+// leads to its definition.
+//
+//go:embed ns.html
+var termsPage []byte
+
+// contextFile is the JSON-LD context of the terms, as a file.
+const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
+
+// static returns a handler that serves a fixed body.
+func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
+	// The body is not from a record. So it has an empty view, no header Vary, no time, and no freshness headers (AsOf).
+	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(view.Record), 0)
+	return func(c *echo.Context) error {
+		SetCommonHeaders(c.Response().Header())
+		return s.send(c, a, AsOf{})
+	}
+}

@@ -1,0 +1,159 @@
+package lookup
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/labstack/echo/v5"
+)
+
+// ErrClientGone means that the client has disconnected, or has stopped reading.
+var ErrClientGone = errors.New("the client disconnected")
+
+// MinReadRate is the average rate, in bytes a second, at which a client must read a long response. There is a minimum because
+// the response stays in memory until it is read. The client gets one write timeout in addition, and time spent on compression
+// does not count.
+const MinReadRate = 16 << 10
+
+// Stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
+type Stream struct {
+	response        *echo.Response
+	control         *http.ResponseController
+	timeout         time.Duration
+	begin           func(length int) // decides on compression before the first write; nil: never compress
+	chunkCompressor *chunkCompressor // nil: the response is not compressed
+}
+
+func NewStream(c *echo.Context, timeout time.Duration) *Stream {
+	w := ResponseOf(c)
+	return &Stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: timeout}
+}
+
+var (
+	ValueVaryCoding = []string{"Accept-Encoding"}
+	ValueVaryBoth   = []string{"Accept, Accept-Encoding"}
+)
+
+// NewCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
+// The caller calls end after the last write, and defers close.
+func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
+	w := NewStream(c, s.config.WriteTimeout)
+	r := c.Request()
+	h := w.Header()
+	h["Vary"] = ValueVaryCoding
+	coding := codingOf(r.Header["Accept-Encoding"])
+	if coding == "" {
+		return w
+	}
+
+	w.begin = func(length int) {
+		if length < MinCompressBytes {
+			return
+		}
+		delete(h, "Content-Length") // also for HEAD: only GET finds out the compressed length
+		if r.Method != http.MethodHead {
+			w.chunkCompressor = s.newChunkCompressor(coding, s.Limits.Source(r))
+		}
+		if w.chunkCompressor != nil {
+			h["Content-Encoding"] = []string{coding}
+		}
+		w.response.WriteHeader(http.StatusOK) // commit now, so that a later error aborts the connection
+	}
+	return w
+}
+
+// Committed reports whether the headers have been written.
+func (s *Stream) Committed() bool { return s.response.Committed }
+
+// Header returns the headers of the response.
+func (s *Stream) Header() http.Header { return s.response.Header() }
+
+// Write writes all of b, in pieces that a slow connection can carry within the time-out.
+func (s *Stream) Write(b []byte) error {
+	const piece = 64 << 10
+	if s.begin != nil && len(b) > 0 {
+		s.begin(len(b))
+		s.begin = nil
+	}
+
+	timeLeft := s.timeout + time.Duration(len(b))*time.Second/MinReadRate
+	for len(b) > 0 {
+		part := b[:min(piece, len(b))]
+		b = b[len(part):]
+		compress := func(to compressor) error {
+			_, err := to.Write(part)
+			return err
+		}
+		took, err := s.send(part, compress, timeLeft)
+		if err != nil {
+			return err
+		}
+		timeLeft -= took
+	}
+	return nil
+}
+
+// send writes part, and returns how long the write took. The write may take up to timeLeft, but no longer than the timeout for
+// one piece.
+//
+// A compressed stream ignores part. It calls step, which writes to, flushes or closes the compressor, and sends what the
+// compressor puts out.
+func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Duration) (took time.Duration, err error) {
+	if s.chunkCompressor != nil {
+		s.WithoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })
+	}
+	if err != nil || len(part) == 0 {
+		return 0, err
+	}
+
+	began := time.Now()
+	_ = s.control.SetWriteDeadline(began.Add(min(timeLeft, s.timeout)))
+	_, err = s.response.Write(part)
+	return time.Since(began), err
+}
+
+// WithoutDeadline calls work with the write deadline cleared, because the client has nothing to read meanwhile. HTTP/2 resets
+// a stream when its deadline expires, even if nothing is being written.
+func (s *Stream) WithoutDeadline(work func()) {
+	_ = s.control.SetWriteDeadline(time.Time{})
+	defer s.renewDeadline()
+	work()
+}
+
+// Flush sends the client everything that was written so far, including what the compressor holds.
+func (s *Stream) Flush() error {
+	if _, err := s.send(nil, compressor.Flush, s.timeout); err != nil {
+		return err
+	}
+	return s.FlushConnection()
+}
+
+// End completes the answer and sends the rest of it.
+func (s *Stream) End() error {
+	if _, err := s.send(nil, compressor.Close, s.timeout); err != nil {
+		return err
+	}
+	s.Close()
+	return s.FlushConnection()
+}
+
+// Close returns the stream's memory to the budget.
+func (s *Stream) Close() {
+	if s.chunkCompressor != nil {
+		s.chunkCompressor.memory.Release()
+		s.chunkCompressor = nil
+	}
+}
+
+// FlushConnection sends what net/http has buffered.
+func (s *Stream) FlushConnection() error {
+	s.renewDeadline()
+	if !s.response.Committed { // nothing was written yet, but the headers must arrive
+		s.response.WriteHeader(http.StatusOK)
+	}
+	return s.control.Flush()
+}
+
+// renewDeadline renews the write deadline. It ignores errors, because a response in a test may have no deadlines.
+func (s *Stream) renewDeadline() { _ = s.control.SetWriteDeadline(time.Now().Add(s.timeout)) }

@@ -1,0 +1,72 @@
+package lookup
+
+import (
+	"runtime"
+	"sync/atomic"
+	"time"
+)
+
+// Throttle slows bulk work down while the processors are overloaded, so that short requests and Raft get their time first.
+// Bulk work is the rendering of pages, events and batches of identifiers.
+//
+// It measures the load as scheduling lag: how late a sleeping goroutine wakes up. After each piece of bulk work, the caller
+// pauses for
+//
+//	duration of the piece × number of other bulk requests × lag / lagUnit
+type Throttle struct {
+	InFlight func() int64 // the number of bulk requests in flight
+	lag      atomic.Int64 // in nanoseconds; rises at once, and falls by a quarter with each sample
+	inUse    atomic.Bool  // lag was read since the last sample
+	closed   <-chan struct{}
+}
+
+const (
+	sampleInterval     = 10 * time.Millisecond
+	idleSampleInterval = 10 * sampleInterval // while there is no bulk work, so that an idle node wakes up less often
+	lagUnit            = time.Millisecond    // a smaller lag causes no pause
+	maxCompetitors     = 20                  // the most other requests that count
+	maxPause           = time.Second
+)
+
+// watch samples the lag until the server is closed.
+func (s *Throttle) watch() {
+	for {
+		every := sampleInterval
+		if !s.inUse.Swap(false) {
+			every = idleSampleInterval
+		}
+
+		began := time.Now()
+		select {
+		case <-s.closed:
+			return
+		case <-time.After(every):
+		}
+		lag := time.Since(began) - every
+		s.lag.Store(max(int64(lag), s.lag.Load()*3/4))
+	}
+}
+
+// PauseAfter pauses after a piece of work that started at began. Without overload, it only yields the processor.
+func (s *Throttle) PauseAfter(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
+
+// pause sleeps for delay, or until the server is closed.
+func (s *Throttle) pause(delay time.Duration) {
+	if delay <= 0 {
+		runtime.Gosched()
+		return
+	}
+	select {
+	case <-s.closed:
+	case <-time.After(delay):
+	}
+}
+
+// pauseFor returns how long to pause after a piece of work of this duration.
+func (s *Throttle) pauseFor(work time.Duration) time.Duration {
+	s.inUse.Store(true)
+	lagUnits := time.Duration(s.lag.Load()) / lagUnit
+	others := time.Duration(s.InFlight() - 1) // a count, like lagUnits; the type only allows the multiplication
+	competitors := max(0, min(others, maxCompetitors))
+	return min(work*competitors*lagUnits, maxPause)
+}

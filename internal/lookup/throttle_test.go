@@ -1,0 +1,84 @@
+package lookup
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/limit"
+)
+
+// After long work, a request pauses for: the work's duration × the number of other requests in flight (at most 20) × the
+// whole lagUnits of scheduler lag. The pause is at most maxPause.
+func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		inFlight             int64
+		lag, work, wantPause time.Duration
+	}{
+		{100, 0, time.Second, 0},
+		{100, lagUnit - 1, time.Second, 0}, // too little lag to pause
+		{100, lagUnit, time.Millisecond, 20 * time.Millisecond},
+		{100, 3 * lagUnit, time.Millisecond, 60 * time.Millisecond},
+		{100, time.Minute, time.Millisecond, maxPause},
+		{3, lagUnit, time.Millisecond, 2 * time.Millisecond}, // only two other requests
+		{1, time.Minute, time.Second, 0},                     // no other request
+		{0, time.Minute, time.Second, 0},
+	} {
+		s := Throttle{InFlight: func() int64 { return c.inFlight }}
+		s.lag.Store(int64(c.lag))
+		if got := s.pauseFor(c.work); got != c.wantPause {
+			t.Errorf("%d in flight, lag %v: pauseFor(%v) = %v, want %v", c.inFlight, c.lag, c.work, got, c.wantPause)
+		}
+	}
+}
+
+// TestThrottledPageKeepsItsToken checks that a page pauses before it gives up its token. Otherwise the next page
+// would begin at once, and the processors would stay as overloaded as before.
+func TestThrottledPageKeepsItsToken(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const work = time.Millisecond
+		s := newPageLimiter()
+		s.Throttle.InFlight = func() int64 { return 3 }
+		s.Throttle.lag.Store(int64(lagUnit))
+		began := time.Now()
+		var pages sync.WaitGroup
+		for range 2 {
+			pages.Go(func() {
+				err := s.renderPage(t.Context(), new(Page), func(context.Context, *Page) error {
+					time.Sleep(work)
+					return nil
+				})
+				if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		pages.Wait()
+
+		// The pages run one after the other. Each works once, and pauses once for each of the two other requests.
+		if took := time.Since(began); took != 2*3*work {
+			t.Errorf("two pages took %v, want each to work for %v and pause for twice as long", took, work)
+		}
+	})
+}
+
+func TestCompressionIsThrottled(t *testing.T) {
+	t.Parallel()
+	s := NewResources(Config{}, slog.New(slog.DiscardHandler))
+	consulted := false
+	s.Throttle.InFlight = func() int64 {
+		consulted = true
+		return 1
+	}
+
+	p := s.newChunkCompressor("gzip", limit.Source{})
+	defer p.memory.Release()
+	if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || !consulted {
+		t.Errorf("compression did not consult the throttle, or failed: %v", err)
+	}
+}

@@ -1,0 +1,87 @@
+// Package view has the form in which the HTTP API gets a record. A node builds a view from its database, and a resolver from a
+// verified proof. Package lookup renders both alike.
+package view
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Record is a record at one of its versions. The caller may modify it, except Strand.Endpoints.
+//
+// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A
+// deactivated record still has its last content, and the caller decides whether to show it.
+type Record struct {
+	ID     registry.ID
+	Kind   registry.RecordKind
+	Status registry.Status  // at this version
+	To     registry.Country // where a passport has moved, or will once its transfer is final
+
+	// These describe the record as it is today, whichever version the view shows.
+	Head             registry.OpID // the newest operation
+	Seq              uint64        // the number of Head; a record's operations count from 0
+	Created, Updated registry.Millis
+	FinalAt          registry.Millis // until then the owner can undo recent operations, by a "recovery"; 0 if there are none
+
+	Version     registry.OpID // operation that made this version; the head, unless another was asked for
+	VersionSeq  uint64
+	ByTime      bool // the reader has asked for a time, at which the accreditation may have been another
+	VersionTime registry.Millis
+	NextVersion registry.OpID   // operation after Version; empty if Version is the head
+	NextUpdate  registry.Millis // registry time of NextVersion
+	Undone      bool            // a recovery has undone Version
+
+	Rotation     []jws.Multikey
+	Keys         []registry.Key
+	RecordJSON   []byte        // as signed
+	Strands      []Strand      // public strands only, except in the owner's own lookup
+	Organisation *Organisation // nil for a passport
+
+	// Earlier is set only in the owner's own lookup. It has the disclosures (see Strand) of strands that
+	// recent operations have removed. A recovery could bring these strands back.
+	Earlier []string
+
+	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
+
+	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
+
+	// Stamp lets a caller cache the view. It is current until the record changes, or the record of a provider
+	// that Strands names.
+	Stamp Stamp
+
+	// Proof is set only by a resolver, which builds its views from a registry's proofs and has no database. Such a view has no
+	// Position or Stamp.
+	Proof *Proof
+}
+
+// Proof is what a resolver adds to a Record that it has built from a verified proof.
+type Proof struct {
+	JSON    []byte // wire.Proof
+	AsOf    registry.Millis
+	Stale   bool        // the registry cannot be reached, so this is an earlier answer
+	Current func() bool // reports whether a cached copy of the view may still be used; it replaces Record.Stamp
+
+	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
+
+	LastEndpoints []registry.Endpoint // of a deactivated organisation
+	Watch         []string            // see resolver.Result.Watch
+}
+
+// Strand is a strand: a part of a person's data that one provider stores. The Disclosure is the clear text that describes
+// the strand. The Acceptance comes from the provider's signed statement that it stores the strand.
+type Strand struct {
+	registry.Disclosure
+	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
+	Withheld   registry.Withheld         // reason why Endpoints is empty
+	Endpoints  []registry.Endpoint       // of the provider; shared, must not be modified; see registry.Strand.Endpoint
+}
+
+// Organisation has an organisation's current effective status, and its Record at the version of
+// the view.
+type Organisation struct {
+	OrgStatus registry.OrgStatus
+	Epoch     uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
+	Since     registry.Millis // when OrgStatus began
+	Reason    string
+	Record    *registry.Record
+}

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/lookup"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// maxEventSteps limits the work for one page of events. A step ends after eventBytes of text or maxPageEntries entries.
+const maxEventSteps = 16
+
+// eventsAsJSON answers GET /v1/events.json with one page of the journal, the list of all accepted changes. It never waits for
+// new events.
+func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
+	r := c.Request()
+	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamAfter, wire.ParamLimit, wire.ParamSeals)
+	if err != nil {
+		return err
+	}
+	limit, err := lookup.ParseLimit(q, wire.DefaultPage, wire.MaxPage)
+	if err != nil {
+		return err
+	}
+	want, err := parseEventQuery(http.Header{}, q) // the headers of server-sent events do not apply
+	if err != nil {
+		return err
+	}
+
+	at, err := s.ReadBarrier(r.Context(), fresh)
+	if err != nil {
+		return err
+	}
+	if err := s.checkCaughtUp(r.Context(), func() error { return s.validateStart(&want) }); err != nil {
+		return err
+	}
+
+	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.Page) error { return s.renderEventList(ctx, p, want) })
+}
+
+// renderEventList writes the events after want.after, and the member next unless it has reached the journal's end.
+func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, want eventQuery) error {
+	const opening = `{"events":[`
+	p.Body = append(p.Body, opening...)
+
+	more := true
+	for steps := 0; more && steps < maxEventSteps && p.NextStep() > 0; steps++ {
+		want.limit = p.Left
+		step := eventPage{next: want.after}
+		if err := s.appendEvents(&step.text, &want, &step); err != nil {
+			return err
+		}
+		// If the registry was restored from a backup during the read, the new events may not continue the earlier ones.
+		if _, err := s.validateCursor(want.after); err != nil {
+			return err
+		}
+
+		p.Body = append(p.Body, step.text...)
+		want.after = step.next
+		more = step.more || step.count == want.limit
+		if err := p.EndStep(ctx, step.count); err != nil {
+			return err
+		}
+	}
+
+	events := lookup.JoinLines(p.Body[len(opening):])
+	p.Body = append(p.Body[:len(opening)+len(events)], ']')
+	if more {
+		p.Body = lookup.AppendMember(p.Body, "next", want.after.String())
+	}
+	p.Body = append(p.Body, '}')
+	return nil
+}

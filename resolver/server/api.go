@@ -1,0 +1,376 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/lookup"
+	"github.com/dcann/dcann/internal/view"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/explorer"
+)
+
+// This file adapts package resolver to the handlers, so that a resolver serves the same reads as a node. A node reads its own
+// country's database. A resolver has no such database: it fetches each record from its country's registry, verifies the proof
+// that comes with it, and caches the result.
+
+// APIConfig is what an API needs beside its lookup.Config. Zero numbers mean the defaults.
+type APIConfig struct {
+	Resolver *resolver.Resolver
+
+	// Follows says that the Resolver follows countries. Without that, GET /v1/changes is refused.
+	Follows bool
+
+	// Countries returns the countries that the home page lists. It may be nil.
+	Countries func(context.Context) []registry.Country
+
+	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
+	// country may send nothing.
+	Deadline time.Duration
+
+	// NodeTimeout is the Resolver's Options.Silence. If it is set, the message of a timeout names it.
+	NodeTimeout time.Duration
+
+	// MaxUnmarkedAge is the greatest age of a key set or a DID document, whose stock clients ignore that it is stale. Default
+	// proof.MaxAge.
+	MaxUnmarkedAge time.Duration
+
+	// MissesPerSecond is the sustained rate of cache misses that one address may cause. The burst allows for a whole batch.
+	// One identifier may use a tenth of both. Negative: no limit.
+	MissesPerSecond int
+}
+
+// The defaults of APIConfig.
+const (
+	DefaultDeadline        = 3 * time.Second
+	DefaultMissesPerSecond = 100
+)
+
+// API is the HTTP server of a resolver. It has a node's routes for DID Resolution, records, their keys and bundles, batches and
+// monitoring, and its own route for changes. It is safe for concurrent use.
+type API struct {
+	*lookup.Server
+	records *resolverRecords
+}
+
+// NewAPI returns the HTTP server for rc.Resolver. It opens no files and no ports.
+func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) {
+	lookup.ApplyDefault(&rc.Deadline, DefaultDeadline)
+	lookup.ApplyDefault(&rc.MaxUnmarkedAge, proof.MaxAge)
+	p := &resolverRecords{resources: lookup.NewResources(config, log), APIConfig: rc}
+	p.clock = p.resources.Config().Clock
+	lookup.ApplyDefault(&rc.MissesPerSecond, DefaultMissesPerSecond)
+	if rc.MissesPerSecond > 0 {
+		rate := float64(rc.MissesPerSecond)
+		burst := missBurstSeconds * rate
+		p.misses = limit.NewRates(rate, burst)
+		p.missesByID = limit.NewBuckets[missedID](rate/missShares, burst/missShares)
+	}
+
+	// Cached responses never idle out, because a resolver may have to read and decode a stored proof to render one again.
+	shared, err := lookup.NewServer(p.resources, p, lookup.Options{})
+	if err != nil {
+		return nil, err
+	}
+
+	s := &API{Server: shared, records: p}
+	s.Refusals("misses")                                // creates the counter at 0
+	s.ReportInUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
+
+	s.Route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
+	s.Route([]string{http.MethodGet, http.MethodHead}, wire.PathChangeFeed, p.changes).Vary = lookup.ValueVaryCoding
+	s.ServeHome(explorer.Words, p.index)
+	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
+		s.Echo.RouteNotFound(path, s.notServedByResolver)
+	}
+	return s, nil
+}
+
+// notServedByResolver answers a request for a node's route. It also gets those with a wrong method, because its wildcard
+// matches them.
+func (s *API) notServedByResolver(c *echo.Context) error {
+	var allowed []string
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
+		other := s.Echo.NewContext(&http.Request{Method: method, URL: c.Request().URL}, nil)
+		s.Echo.Router().Route(other)
+		if !strings.HasSuffix(other.Path(), "*") {
+			allowed = append(allowed, method)
+		}
+	}
+
+	if allowed != nil {
+		c.Set(echo.ContextKeyHeaderAllow, strings.Join(allowed, ", "))
+		return echo.ErrMethodNotAllowed
+	}
+	return lookup.NotServed("a resolver serves only the paths that " +
+		"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")
+}
+
+// missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers the largest batch of passports,
+// and the lookups of the providers that these passports name.
+const missBurstSeconds = 120
+
+// missShares is how many identifiers it takes to use up the misses of an address. A stranger can make a company ask for one
+// passport again and again, as with a token under an unknown key. That must not stop the lookups of other customers.
+const missShares = 10
+
+// missedID is an identifier that one address asks for.
+type missedID struct {
+	from netip.Prefix
+	id   registry.ID
+}
+
+// resolverRecords is the Source of a resolver: it fetches records from their countries, and verifies their proofs.
+type resolverRecords struct {
+	APIConfig
+	resources *lookup.Resources
+	clock     interface{ Now() time.Time }
+
+	// The rate limits on cache misses: of an address, and of each identifier at an address. Both are nil if there are none.
+	misses     *limit.Rates
+	missesByID *limit.Buckets[missedID]
+}
+
+// ReadBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.
+func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.Freshness) (lookup.AsOf, error) {
+	if f.MinIndex != (wire.Cursor{}) {
+		return lookup.AsOf{}, lookup.Invalid("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
+			"which includes every acknowledged write")
+	}
+	return lookup.AsOf{}, nil
+}
+
+func (p *resolverRecords) TryBarrier() (lookup.AsOf, bool) { return lookup.AsOf{}, true }
+func (p *resolverRecords) AsOf() lookup.AsOf               { return lookup.AsOf{} }
+func (p *resolverRecords) Now() registry.Millis {
+	return registry.MillisOf(p.clock.Now())
+}
+
+func (p *resolverRecords) Current(_ *view.Stamp, proved *view.Proof) bool { return proved.Current() }
+
+// View implements Source.
+func (p *resolverRecords) View(r *http.Request, w lookup.Query) (*view.Record, error) {
+	return batchLookups{records: p}.View(r, w)
+}
+
+// batchLookups is what the lookups of one batch share. For a single lookup, only records is set.
+type batchLookups struct {
+	records *resolverRecords
+	batch   *resolver.Batch  // can be nil
+	after   *resolver.Cursor // asks for the tokens to watch; can be nil
+}
+
+// View implements lookup.Viewer.
+func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error) {
+	p := b.records
+	stamp := new(resolver.Stamp) // Find notes in it what the result depends on, so that Current can detect a change
+	q := p.query(r, w, stamp)
+	q.Batch = b.batch
+	q.After = b.after
+
+	began := time.Now()
+	ctx := r.Context()
+	if b.batch != nil { // on a slow line, its identifiers wait for each other
+		q.Silence = p.Deadline
+	} else {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, p.Deadline)
+		defer cancel()
+	}
+
+	found, err := p.Resolver.Find(ctx, string(w.ID), q)
+	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {
+		found = e.Result // a deactivated or erased record is a proved result too
+	} else if err != nil {
+		return nil, resolverRefusal(w.ID, p.withLimit(err, began))
+	}
+	if w.Unmarked {
+		if err := p.dropOutdated(found, w.Bare); err != nil {
+			return nil, err
+		}
+	}
+
+	v := viewOf(found)
+	v.Proof = &view.Proof{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: lookup.Incomplete(v),
+		LastEndpoints: found.LastEndpoints, Watch: found.Watch, Current: func() bool { return p.Resolver.Current(stamp) }}
+	v.Proof.JSON, err = wire.Encode(found.Proof)
+	return v, err
+}
+
+// dropOutdated applies MaxUnmarkedAge. It refuses an older record. A bare response also loses the endpoints of an older foreign
+// provider.
+func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
+	isOutdated := func(proved resolver.Proof) bool {
+		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxUnmarkedAge
+	}
+
+	own, hasForeign := found.Proofs[found.ID]
+	if !hasForeign {
+		own = found.Proof
+	}
+	if isOutdated(own) && found.Status == registry.Active {
+		return &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second, Detail: fmt.Sprintf(
+			"the registry of %s has served no proof for over %v, so its keys may be outdated: "+
+				"try again, or read the record, which shows that it is stale", found.ID, p.MaxUnmarkedAge)}
+	}
+
+	for i := range found.Strands {
+		if s := &found.Strands[i]; bare && isOutdated(found.Proofs[s.Provider]) {
+			s.Accepted = false
+			s.Endpoint = nil
+			s.Withheld = registry.CountryUnreachable
+		}
+	}
+	return nil
+}
+
+// query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
+func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver.Stamp) resolver.Query {
+	return resolver.Query{Version: w.Version, Time: w.Time, Linearizable: w.Fresh, Hint: w.Hint, Stamp: stamp,
+		Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
+}
+
+// withLimit adds the setting that governs a timeout to its message. The lookup has started at began.
+func (p *resolverRecords) withLimit(err error, began time.Time) error {
+	e, ok := errors.AsType[*resolver.Error](err)
+	if !ok || cause.Of(e) != cause.Timeout {
+		return err
+	}
+
+	named := *e // other lookups share the error
+	switch {
+	case time.Since(began) >= p.Deadline:
+		named.Detail += fmt.Sprintf(" (this resolver's setting 'deadline' is %s)", p.Deadline)
+	case p.NodeTimeout > 0:
+		named.Detail += fmt.Sprintf(" (this resolver's setting 'node-timeout' is %s)", p.NodeTimeout)
+	}
+	return &named
+}
+
+// resolverRefusal converts an error of package resolver into a registry.Error, which has an HTTP status.
+func resolverRefusal(id registry.ID, err error) error {
+	e, ok := errors.AsType[*resolver.Error](err)
+	if !ok {
+		return err
+	}
+	refusal := e.Refusal()
+	if e.Kind == resolver.Untrusted { // this resolver does not serve the identifier's country
+		refusal.Country = id.Country()
+	}
+	return refusal
+}
+
+// miss counts a cache miss in the lookup of id against the client's rate limits. The error's kind is Quota.
+func (p *resolverRecords) miss(r *http.Request, id registry.ID) error {
+	from := p.resources.Limits.Source(r)
+	if p.misses == nil || from.Exempt {
+		return nil
+	}
+
+	now := time.Now()
+	key := missedID{from.Address, registry.ID(strings.Clone(string(id)))} // id may be a substring of a large request
+	if wait := p.missesByID.Take(key, 1, now); wait > 0 {
+		return p.tooManyMisses(wait, "this address has made the resolver fetch this identifier too often. "+
+			"Other identifiers, and cached answers for this one, are still served")
+	}
+	if wait := p.misses.Take(from, 1, now); wait > 0 {
+		p.missesByID.Give(key, 1, now)
+		return p.tooManyMisses(wait, "this address has asked for too many identifiers that are not in the resolver's cache")
+	}
+	return nil
+}
+
+func (p *resolverRecords) tooManyMisses(wait time.Duration, detail string) error {
+	p.resources.Refusals("misses").Inc()
+	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Detail: detail, Cause: cause.RateLimit}
+}
+
+// viewOf converts a verified record into the form that a node's state returns. An erased one has only ID, Kind and Status.
+func viewOf(r *resolver.Result) *view.Record {
+	v := &view.Record{
+		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To, Head: r.Head, Seq: r.Seq,
+		Created: r.Created.Millis(), Updated: r.Updated.Millis(), FinalAt: r.FinalAt.Millis(),
+		Version: r.Head, VersionSeq: r.Seq, VersionTime: r.Updated.Millis(), Keys: r.Keys(), RecordJSON: r.Record,
+		AccreditedUses: r.AccreditedUses,
+	}
+
+	if old := r.Version; old != nil {
+		v.Version = old.Op
+		v.VersionSeq = old.Seq
+		v.VersionTime = old.Time.Millis()
+		v.Undone = old.Undone
+		v.NextVersion = old.Next
+		v.NextUpdate = old.NextTime.Millis()
+	}
+	if o := r.Organisation; o != nil {
+		v.Organisation = &view.Organisation{OrgStatus: o.Status, Epoch: o.Epoch, Reason: o.Reason, Record: rolesAndEndpoints(r)}
+		v.Keys = lookup.WithoutStolen(v, r.Keyring)
+	}
+
+	// A strand points to data in a provider's vault. The resolver's result has its full URLs, but a view has the provider's
+	// base URLs, to which rendering appends the strand's path. So the path is cut off here.
+	for _, s := range r.Strands {
+		shown := view.Strand{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
+		shown.Digest = s.Digest
+		shown.Strand = registry.Strand{ID: s.ID, Provider: s.Provider, Path: s.Path, Visibility: s.Visibility,
+			Class: s.Class, Tags: s.Tags}
+		for _, url := range s.Endpoint {
+			shown.Endpoints = append(shown.Endpoints, registry.Endpoint{URL: strings.TrimSuffix(url, s.Path+"/")})
+		}
+		v.Strands = append(v.Strands, shown)
+	}
+	return v
+}
+
+// rolesAndEndpoints returns the members of an organisation's record that documents need. Result.Content would also parse its keys.
+func rolesAndEndpoints(r *resolver.Result) *registry.Record {
+	var members struct {
+		Roles     []registry.Role     `json:"roles"`
+		Endpoints []registry.Endpoint `json:"endpoints"`
+	}
+	_ = wire.Decode(r.Record, &members) // it was parsed when it was verified; a record that is gone is empty
+	return &registry.Record{Roles: members.Roles, Endpoints: members.Endpoints}
+}
+
+// Resolution returns the result of DID Resolution for a proved record, as a node sends it.
+func Resolution(r *resolver.Result) []byte {
+	return lookup.ResolutionResult(viewOf(r), r.Proof.AsOf.Millis())
+}
+
+// index describes a resolver.
+func (p *resolverRecords) index(ctx context.Context) lookup.HomePage {
+	page := lookup.HomePage{Resolver: true}
+	if p.Countries != nil {
+		page.Countries = p.Countries(ctx)
+	}
+	return page
+}
+
+// Find looks up and verifies a record for a handler that was added with Handle. fresh bypasses the resolver's cache. The
+// resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an error.
+func (s *API) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
+	p := s.records
+	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
+	defer cancel()
+	query := p.query(r, lookup.Query{ID: id, Fresh: fresh}, nil)
+	query.RecordOnly = true
+	found, err := p.Resolver.Find(ctx, string(id), query)
+	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {
+		return e.Result, nil
+	}
+	return found, resolverRefusal(id, err)
+}

@@ -1,0 +1,162 @@
+package server
+
+import (
+	"context"
+	"net/url"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/lookup"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file answers POST /v1/resolve at a resolver, which fetches each record from the registry of its country. The response
+// has one line of NDJSON for each identifier.
+//
+// A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. So a slow country
+// delays only the writing of the response, which keeps the order of the request, and not the lookups in other countries.
+const (
+	batchFetches   = 64      // goroutines of a batch; with more countries than that, each country still gets one
+	countryFetches = 16      // the most goroutines for one country
+	bufferPerID    = 2 << 10 // bytes for each identifier, to buffer lines until they are written
+
+	// flushEvery is how long finished lines are collected at most. On a slow line, a client would take the wait for a full
+	// buffer for silence.
+	flushEvery = time.Second
+)
+
+// pendingLine is a line of a batch. It is ready when done is closed. If text is nil then, the buffer had no room for it.
+type pendingLine struct {
+	text []byte
+	done chan struct{}
+}
+
+// fetchedBatch is a batch that a resolver is answering. The context of its Request ends when the handler returns.
+type fetchedBatch struct {
+	*lookup.Batch
+	lookups *batchLookups
+
+	lines    []pendingLine // one for each of IDs
+	buffered atomic.Int64  // bytes in lines that are not written yet
+}
+
+// BatchHandler implements lookup.Source.
+func (p *resolverRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
+	after, err := changesCursor(q)
+	if err != nil {
+		return nil, err
+	}
+	return func(b *lookup.Batch) error { return p.answerBatch(b, after) }, nil
+}
+
+func (p *resolverRecords) answerBatch(b *lookup.Batch, after *resolver.Cursor) error {
+	if err := b.Memory.Resize(int(b.Memory.Size()) + len(b.IDs)*bufferPerID); err != nil {
+		return err
+	}
+
+	// NewBatch tells the resolver all identifiers, so that it can prefetch their proofs.
+	lookups := &batchLookups{records: p, batch: p.Resolver.NewBatch(b.IDs), after: after}
+	var fetching, closing sync.WaitGroup
+	defer closing.Wait()
+	ctx, stop := context.WithCancel(b.Request.Context())
+	defer stop()
+	b.Request = b.Request.WithContext(ctx)
+	b.BypassCache = after != nil // a rendered record has no tokens
+
+	batch := &fetchedBatch{Batch: b, lookups: lookups}
+	batch.start(&fetching)
+	// Close the resolver's batch as soon as all is fetched. Otherwise a slow client would keep other batches from prefetching.
+	closing.Go(func() {
+		fetching.Wait()
+		lookups.batch.Close()
+	})
+	return batch.writeTo(b.Out)
+}
+
+// start starts the goroutines that fetch the lines.
+func (b *fetchedBatch) start(fetching *sync.WaitGroup) {
+	b.lines = make([]pendingLine, len(b.IDs))
+	byCountry := map[registry.Country][]int{} // indexes in b.IDs; invalid identifiers have the empty country
+	for i, did := range b.IDs {
+		var country registry.Country
+		if id, err := registry.ParseID(did); err == nil {
+			country = id.Country()
+		}
+		b.lines[i].done = make(chan struct{})
+		byCountry[country] = append(byCountry[country], i)
+	}
+
+	for _, indexes := range byCountry {
+		var taken atomic.Int64 // how many of indexes the goroutines have claimed
+		goroutines := min(len(indexes), countryFetches, max(1, batchFetches/len(byCountry)))
+		for range goroutines {
+			fetching.Go(func() {
+				for n := int(taken.Add(1)); n <= len(indexes); n = int(taken.Add(1)) {
+					b.fetch(indexes[n-1])
+					runtime.Gosched() // let short requests go first
+				}
+			})
+		}
+	}
+}
+
+// fetch renders line i, and buffers it if there is room.
+func (b *fetchedBatch) fetch(i int) {
+	line := &b.lines[i]
+	defer close(line.done)
+	if b.Request.Context().Err() != nil {
+		return
+	}
+
+	text := b.AppendLine(nil, b.IDs[i], b.lookups)
+	size := int64(len(text))
+	if b.buffered.Add(size) > int64(len(b.IDs)*bufferPerID) {
+		b.buffered.Add(-size)
+		return
+	}
+	line.text = text
+}
+
+// writeTo writes the lines in order, as they become ready.
+func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
+	ctx := b.Request.Context()
+	var out []byte
+	flushed := time.Now()
+	for i := range b.lines {
+		line := &b.lines[i]
+		w.WithoutDeadline(func() {
+			<-line.done
+			if line.text == nil { // it was not buffered. The cache has its record by now, but an outdated one if the lookup has failed
+				alone := *b.lookups
+				alone.batch = nil
+				out = b.AppendLine(out, b.IDs[i], alone)
+			}
+		})
+		out = append(out, line.text...)
+		b.buffered.Add(-int64(len(line.text)))
+		line.text = nil
+
+		isLast := i == len(b.lines)-1
+		flushDue := time.Since(flushed) >= flushEvery
+		if len(out) < lookup.ChunkBytes/2 && !isLast && !flushDue { // collect more lines for one write
+			continue
+		}
+		if ctx.Err() != nil || w.Write(out) != nil {
+			return ctx.Err() // nil if only the write has failed: the client has disconnected
+		}
+		out = out[:0]
+
+		if flushDue {
+			if w.Flush() != nil {
+				return nil
+			}
+			flushed = time.Now()
+		}
+	}
+
+	_ = w.End()
+	return nil
+}

@@ -1,0 +1,84 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/labstack/echo/v5"
+
+	"github.com/dcann/dcann/internal/lookup"
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// changes answers GET /v1/changes, a long poll for what the logs of the followed countries show.
+func (p *resolverRecords) changes(c *echo.Context) error {
+	r := c.Request()
+	q, err := lookup.ParseQuery(r, wire.ParamAfter, wire.ParamWait)
+	if err != nil {
+		return err
+	}
+	after, err := changesCursor(q)
+	if err != nil {
+		return err
+	}
+	waits, err := lookup.ParseBool(q, wire.ParamWait, true)
+	if err != nil {
+		return err
+	}
+	if !p.Follows {
+		return lookup.NotServed("this resolver follows no country, so it knows no changes: " +
+			"run a resolver with --follow all, or with a list of countries")
+	}
+
+	limits := p.resources.Limits
+	from := limits.Source(r)
+	if err := limits.Streams.Take(from, 1); err != nil {
+		return err
+	}
+	defer limits.Streams.Give(from, 1)
+
+	var wait time.Duration
+	if waits && r.Method != http.MethodHead {
+		wait = wire.MaxWait
+		requestlog.ExpectSlow(lookup.ResponseOf(c).ResponseWriter)
+	}
+	ctx, cancel := p.untilClosed(r.Context(), wait)
+	defer cancel()
+
+	changes, _ := p.Resolver.Changes(ctx, *cmp.Or(after, new(resolver.Cursor)))
+	limits.Charge(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
+	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.Page) error {
+		out.Body = lookup.AppendJSON(nil, changes)
+		return out.CheckIn(ctx)
+	})
+}
+
+// untilClosed returns a context that ends after the timeout, or when the server is closed.
+func (p *resolverRecords) untilClosed(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(parent, timeout)
+	go func() {
+		select {
+		case <-p.resources.Closed:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}
+
+// changesCursor returns the parameter after, or nil. The error's kind is Invalid.
+func changesCursor(q url.Values) (*resolver.Cursor, error) {
+	if !q.Has(wire.ParamAfter) {
+		return nil, nil
+	}
+	cursor, err := resolver.ParseCursor(q.Get(wire.ParamAfter))
+	if err != nil {
+		return nil, lookup.Invalid("%s: %v", wire.ParamAfter, err)
+	}
+	return &cursor, nil
+}
