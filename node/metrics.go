@@ -17,7 +17,7 @@ import (
 // This file has the metrics of a node, except those about requests (internal/lookup/metrics.go). docs/reference/metrics.md has a table
 // of all metrics.
 
-// registerMetrics adds the metrics of the node and of the process to those of package api.
+// registerMetrics adds the metrics of the node and of the process to those of package lookup.
 func (n *Node) registerMetrics(s *session) {
 	s.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	s.metrics.MustRegister(metric.Func(func(out metric.Scrape) { n.collect(out, s) }))

@@ -26,6 +26,7 @@ type AsOf struct {
 	incomplete []string // Dcann-Incomplete: why a document may lack a service
 }
 
+// Put sets the freshness headers in h.
 func (at AsOf) Put(h http.Header) {
 	h["Dcann-Index"] = at.Index
 	h["Dcann-Staleness"] = at.Staleness

@@ -25,6 +25,7 @@ import (
 
 // This file turns the errors of handlers into responses and log lines.
 
+// Invalid returns an error of kind Invalid: the request is at fault.
 func Invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }

@@ -6,15 +6,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the read barrier: it delays or refuses a read until this node's state is as fresh as the client requires.
-
-// Freshness is how fresh the client requires a read to be. consistency is one of:
+// Freshness is how fresh the client requires a read to be. Source.ReadBarrier enforces it. Consistency is one of:
 //
 //   - stale: whatever this node has.
 //   - bounded (the default): data that is at most wire.MaxStaleness behind the leader.
 //   - linearizable: every write that was acknowledged before the read.
 //
-// minIndex is a Raft index that this node must have applied. A client sends it to read its own writes.
+// MinIndex is a Raft index that this node must have applied. A client sends it to read its own writes.
 type Freshness struct {
 	Consistency wire.Consistency
 	MinIndex    wire.Cursor

@@ -63,12 +63,14 @@ func AppendMember[T ~string](dst []byte, name string, s T) []byte {
 	return AppendString(AppendName(dst, name), s)
 }
 
+// AppendName writes ,"name": before the value of a member. name must need no escaping.
 func AppendName(dst []byte, name string) []byte {
 	dst = append(dst, ',', '"')
 	dst = append(dst, name...)
 	return append(dst, '"', ':')
 }
 
+// AppendUint writes ,"name": and the number n.
 func AppendUint(dst []byte, name string, n uint64) []byte {
 	return strconv.AppendUint(AppendName(dst, name), n, 10)
 }

@@ -47,7 +47,7 @@ func hourlyRates(n int) *limit.Rates {
 	return limit.NewRates(float64(n)/time.Hour.Seconds(), float64(n))
 }
 
-// creation is limits.creation for a client in this network.
+// creation is Limits.CountCreation for a client in this network.
 func (q networkQuota) creation() (refund func(), err error) {
 	if wait := q.rates.Take(wholeNetwork, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,

@@ -12,17 +12,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
-// semaphore (PageTokens) lets only a few be rendered at a time. Each is rendered in steps, with a pause after each step if the
-// machine is overloaded. A page ends with the step that reaches the client's limit or wire.MaxPageBytes.
-//
-// PageStep is the number of entries in one step.
+// PageStep is the number of entries in one step of a Page.
 const PageStep = 16
 
-// NoEntryLimit is the maxEntries of a page whose renderer decides by itself where to end, and does not call page.next.
+// NoEntryLimit is the maxEntries of a page whose renderer decides by itself where to end, and does not call NextStep.
 const NoEntryLimit = 0
 
-// Page is a page that is being rendered, with its reservation in the memory budget.
+// Page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
+// semaphore (PageTokens) lets only a few be rendered at a time. Each is rendered in steps, with a pause after each step if the
+// machine is overloaded. A page ends with the step that reaches the client's limit or wire.MaxPageBytes.
 type Page struct {
 	Body   []byte
 	Memory limit.Reservation

@@ -16,8 +16,8 @@ const (
 	AsPlainJSON
 )
 
-// LineWriter receives the answer to a batch as whole lines of NDJSON. write may overwrite its argument. The methods are
-// those of stream.
+// LineWriter receives the answer to a batch as whole lines of NDJSON. Write may overwrite its argument. The methods are
+// those of Stream.
 type LineWriter interface {
 	Write(lines []byte) error
 	WithoutDeadline(work func())
@@ -31,6 +31,7 @@ type arrayStream struct {
 	opened bool
 }
 
+// Write implements LineWriter.
 func (a *arrayStream) Write(lines []byte) error {
 	if len(lines) == 0 {
 		return nil
@@ -47,6 +48,7 @@ func (a *arrayStream) Write(lines []byte) error {
 	return a.Stream.Write(lines)
 }
 
+// End closes the array, and completes the answer.
 func (a *arrayStream) End() error {
 	last := "]"
 	if !a.opened {

@@ -59,6 +59,7 @@ func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, Freshness, 
 	return q, f, err
 }
 
+// ParseUint returns a parameter that is an integer from 0 to 2^63-1.
 func ParseUint(q url.Values, name string) (uint64, error) {
 	n, err := strconv.ParseInt(q.Get(name), 10, 64)
 	if err != nil || n < 0 {
@@ -99,6 +100,7 @@ func ParseLimit(q url.Values, def, maximum int) (int, error) {
 	return int(n), nil
 }
 
+// ParseBundleQuery returns the parameters that select the content of a proof bundle. It only validates the parameter hint.
 func ParseBundleQuery(q url.Values) (want proof.Query, err error) {
 	if _, err := parseHint(q); err != nil {
 		return want, err

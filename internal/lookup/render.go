@@ -91,6 +91,7 @@ func closeProved(dst []byte, name string, v *view.Record) []byte {
 	return append(dst, '}')
 }
 
+// AppendTime writes ,"name": and the time at.
 func AppendTime(dst []byte, name string, at registry.Millis) []byte {
 	dst = append(AppendName(dst, name), '"')
 	return append(wire.AppendTime(dst, at), '"')

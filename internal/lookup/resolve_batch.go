@@ -378,6 +378,7 @@ func (b *Batch) appendRefused(dst []byte, did string, err error) []byte {
 // maxEcho is how many bytes of an invalid identifier an answer repeats.
 const maxEcho = 128
 
+// AppendProblem writes a problem document.
 func AppendProblem(dst []byte, p wire.Problem) []byte {
 	body, err := wire.Encode(p)
 	if err != nil {

@@ -75,7 +75,7 @@ func (s *Server) Close() {
 }
 
 // registerReads registers the routes of both nodes and resolvers. Every route with GET also has HEAD. A route's
-// field vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
+// field Vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
 func (s *Server) registerReads() {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the routes about the server itself: the registry's description, health checks, metrics and openapi.yaml.
+// This file serves the routes about the server itself: /livez, metrics and openapi.yaml.
 
 //go:embed openapi.yaml
 var openAPI []byte
@@ -64,6 +64,7 @@ func (s *resolveHandlers) openAPI(c *echo.Context) error {
 	return s.send(c, answers[codingOf(c.Request().Header["Accept-Encoding"])], AsOf{})
 }
 
+// WriteText sends plain text as a response that must not be cached.
 func WriteText(c *echo.Context, body string) error {
 	if err := CheckPreconditions(c.Request()); err != nil {
 		return err

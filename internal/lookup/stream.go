@@ -25,18 +25,20 @@ type Stream struct {
 	chunkCompressor *chunkCompressor // nil: the response is not compressed
 }
 
+// NewStream returns a stream that is never compressed. timeout is how long the client may take to read each piece.
 func NewStream(c *echo.Context, timeout time.Duration) *Stream {
 	w := ResponseOf(c)
 	return &Stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: timeout}
 }
 
+// The values of the header Vary for a response that may be compressed, and for one whose media type is negotiated too.
 var (
 	ValueVaryCoding = []string{"Accept-Encoding"}
 	ValueVaryBoth   = []string{"Accept, Accept-Encoding"}
 )
 
 // NewCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
-// The caller calls end after the last write, and defers close.
+// The caller calls End after the last write, and defers Close.
 func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 	w := NewStream(c, s.config.WriteTimeout)
 	r := c.Request()

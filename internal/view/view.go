@@ -67,7 +67,7 @@ type Proof struct {
 	Watch         []string            // see resolver.Result.Watch
 }
 
-// Strand is a strand: a part of a person's data that one provider stores. The Disclosure is the clear text that describes
+// Strand is a part of a person's data that one provider stores. The Disclosure is the clear text that describes
 // the strand. The Acceptance comes from the provider's signed statement that it stores the strand.
 type Strand struct {
 	registry.Disclosure

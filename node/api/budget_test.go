@@ -164,7 +164,7 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 // thousands finds the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestBudgetsTable compares the table of budgets in limits.md with the constants of this package. The
+// TestBudgetsTable compares the table of budgets in limits.md with the constants of the API. The
 // first rows are those of package node, which has a test for them.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()

@@ -33,7 +33,7 @@ func (s proofHandlers) bundlesAsJSON(c *echo.Context) error {
 }
 
 // serveBundles sends the proofs of several records under one checkpoint. That is expensive, so the response is rendered as a
-// page (pages.go): it waits in a queue, and pauses between steps while the machine is overloaded.
+// lookup.Page: it waits in a queue, and pauses between steps while the machine is overloaded.
 func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 	r := c.Request()
 	if err := lookup.ExpectType(r, wire.TypeJSON); err != nil {
@@ -124,7 +124,9 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
 // policyFrom entries of the policy's history, which the client has already.
-func (s proofHandlers) renderBundles(ctx context.Context, c *echo.Context, p *lookup.Page, ids []registry.ID, policyFrom uint64) error {
+func (s proofHandlers) renderBundles(
+	ctx context.Context, c *echo.Context, p *lookup.Page, ids []registry.ID, policyFrom uint64,
+) error {
 	p.ContentType = lookup.ValueNDJSON
 	p.Body = make([]byte, 0, len(ids)*typicalPartBytes)
 

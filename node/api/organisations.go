@@ -33,7 +33,9 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.ServePage(c, at, want.Limit, func(ctx context.Context, p *lookup.Page) error { return s.renderOrganisations(ctx, p, want) })
+	return s.ServePage(c, at, want.Limit, func(ctx context.Context, p *lookup.Page) error {
+		return s.renderOrganisations(ctx, p, want)
+	})
 }
 
 // renderOrganisations writes wire.OrganisationPage. It searches in steps of p.next() results, until the page is full, the list

@@ -227,10 +227,12 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
 // bundle sends the bundle that prove builds. Most bundles are short, and are built at once. A bundle that turns out to be long
-// is built again as a page (pages.go), which waits in a queue, and pauses while the machine is overloaded.
+// is built again as a lookup.Page, which waits in a queue, and pauses while the machine is overloaded.
 //
 // If the query has sealed=true, bundle first waits until the published log has the size that needed returns.
-func (s proofHandlers) bundle(c *echo.Context, q url.Values, fresh lookup.Freshness, needed func() (uint64, error), prove prover) error {
+func (s proofHandlers) bundle(
+	c *echo.Context, q url.Values, fresh lookup.Freshness, needed func() (uint64, error), prove prover,
+) error {
 	sealed, err := lookup.ParseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err

@@ -12,14 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nodeRecords is the Source of a node.
+// nodeRecords is the lookup.Source of a node.
 type nodeRecords struct{ *localState }
 
+// TryBarrier implements lookup.Source.
 func (o nodeRecords) TryBarrier() (lookup.AsOf, bool) {
 	at, err := o.bounded()
 	return at, err == nil
 }
 
+// View implements lookup.Source.
 func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, error) {
 	v, err := o.version(want)
 	if err != nil || !want.ForDocument || v.Organisation == nil {
@@ -66,6 +68,6 @@ func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
 	return (*lookup.Batch).RenderInChunks, nil
 }
 
-// nodeCacheIdleTime is how long a node keeps a response that nobody asks for. Each collection of garbage visits every entry, so an
-// idle one soon costs more than rendering it again. Random lookups in a large registry would fill the whole cache with such entries.
+// nodeCacheIdleTime is how long a node keeps a response that nobody asks for. Each collection of garbage visits every entry,
+// so an idle one soon costs more than rendering it again. Random lookups in a large registry would fill the cache with them.
 const nodeCacheIdleTime = 30 * time.Second

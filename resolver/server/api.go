@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// This file adapts package resolver to the handlers, so that a resolver serves the same reads as a node. A node reads its own
+// This file adapts package resolver to package lookup, so that a resolver serves the same reads as a node. A node reads its own
 // country's database. A resolver has no such database: it fetches each record from its country's registry, verifies the proof
 // that comes with it, and caches the result.
 
@@ -91,8 +91,9 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	s.Refusals("misses")                                // creates the counter at 0
 	s.ReportInUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
 
-	s.Route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
-	s.Route([]string{http.MethodGet, http.MethodHead}, wire.PathChangeFeed, p.changes).Vary = lookup.ValueVaryCoding
+	get := []string{http.MethodGet, http.MethodHead}
+	s.Route(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
+	s.Route(get, wire.PathChangeFeed, p.changes).Vary = lookup.ValueVaryCoding
 	s.ServeHome(explorer.Words, p.index)
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.Echo.RouteNotFound(path, s.notServedByResolver)
@@ -134,7 +135,7 @@ type missedID struct {
 	id   registry.ID
 }
 
-// resolverRecords is the Source of a resolver: it fetches records from their countries, and verifies their proofs.
+// resolverRecords is the lookup.Source of a resolver: it fetches records from their countries, and verifies their proofs.
 type resolverRecords struct {
 	APIConfig
 	resources *lookup.Resources
@@ -154,15 +155,21 @@ func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.Freshness) (lo
 	return lookup.AsOf{}, nil
 }
 
+// TryBarrier implements lookup.Source.
 func (p *resolverRecords) TryBarrier() (lookup.AsOf, bool) { return lookup.AsOf{}, true }
-func (p *resolverRecords) AsOf() lookup.AsOf               { return lookup.AsOf{} }
+
+// AsOf implements lookup.Source.
+func (p *resolverRecords) AsOf() lookup.AsOf { return lookup.AsOf{} }
+
+// Now implements lookup.Source.
 func (p *resolverRecords) Now() registry.Millis {
 	return registry.MillisOf(p.clock.Now())
 }
 
+// Current implements lookup.Source.
 func (p *resolverRecords) Current(_ *view.Stamp, proved *view.Proof) bool { return proved.Current() }
 
-// View implements Source.
+// View implements lookup.Source.
 func (p *resolverRecords) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	return batchLookups{records: p}.View(r, w)
 }

@@ -25,7 +25,8 @@ func (p *resolverRecords) bundle(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed, wire.ParamHint)
+	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed,
+		wire.ParamHint)
 	if err != nil {
 		return err
 	}
@@ -55,7 +56,8 @@ func (p *resolverRecords) bundle(c *echo.Context) error {
 		return err
 	}
 
-	answer := &lookup.Page{Body: b.JSON(), Memory: limit.Reservation{Of: p.resources.Limits.Memory, From: p.resources.Limits.Source(r)}}
+	limits := p.resources.Limits
+	answer := &lookup.Page{Body: b.JSON(), Memory: limit.Reservation{Of: limits.Memory, From: limits.Source(r)}}
 	defer answer.Memory.Release()
 	if err := answer.Memory.Resize(len(answer.Body)); err != nil {
 		return err
