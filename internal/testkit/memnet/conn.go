@@ -162,3 +162,6 @@ func (c *conn) SetWriteDeadline(at time.Time) error {
 	c.out.setDeadline(&c.out.writer, at)
 	return nil
 }
+
+// ReadFrom is that of net.TCPConn, which service.ListenHTTP requires of a connection.
+func (c *conn) ReadFrom(r io.Reader) (int64, error) { return io.Copy(struct{ io.Writer }{c}, r) }

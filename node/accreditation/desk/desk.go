@@ -5,6 +5,8 @@
 // are checked against a fresh list, so the signer is warned of any look-alike that the clerk could not see.
 //
 // Every path begins with a secret token. A cookie would not do: a browser sends it to all ports of this machine.
+//
+// The tests are in the parent directory, as desk*_test.go.
 package desk
 
 import (

@@ -1,0 +1,97 @@
+package accreditation_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/node/accreditation"
+	"github.com/dcann/dcann/node/accreditation/desk"
+	"github.com/dcann/dcann/registry"
+)
+
+// requestLogLine matches the line for a slow or failed request. Its route is a pattern, so it lacks the secret of the desk's link.
+var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
+
+// startDesk serves the desk in dir for the registry at an address, and returns its link.
+func (c *country) startDesk(address, dir string) (link string, stop func()) {
+	t := c.t
+	d, err := desk.Open(dir, c.clientOf(address), newDomains(), time.Now)
+	c.must(err)
+	listener := memnet.Listen()
+	link, err = d.WriteLink(listener.Addr())
+	c.must(err)
+
+	var log strings.Builder
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error)
+	go func() { ended <- d.Serve(ctx, listener, slog.New(slog.NewTextHandler(&log, nil))) }()
+
+	stop = sync.OnceFunc(func() {
+		cancel()
+		if err := errors.Join(<-ended, d.Close()); err != nil {
+			t.Error(err)
+		}
+		if rest := requestLogLine.ReplaceAllString(log.String(), ""); rest != "" {
+			t.Errorf("the desk has logged %q, want only slow and failed requests", rest)
+		}
+	})
+	t.Cleanup(stop)
+	return link, stop
+}
+
+// browse gets a page, or posts a form to it, and expects a status and a text. header alternates names and values.
+func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
+	t.Helper()
+	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))
+	if form != nil {
+		req.Method = http.MethodPost
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	for i := 0; i < len(header); i += 2 {
+		req.Header.Set(header[i], header[i+1])
+	}
+
+	req.Host = req.Header.Get("Host")
+	req.Close = true
+
+	res, err := (&http.Client{Transport: memnet.Transport()}).Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	body, _ := io.ReadAll(res.Body)
+	if res.StatusCode != status || !strings.Contains(string(body), want) {
+		t.Errorf("%s: status %d: expected %d, and %q in\n%s", address, res.StatusCode, status, want, body)
+	}
+	return string(body)
+}
+
+// fillIn opens an application, and returns its address and its form with a decision.
+func fillIn(t *testing.T, link string, id registry.ID, verdict, note string) (string, url.Values) {
+	page := link + "application?id=" + string(id)
+	form := url.Values{"verdict": {verdict}, "note": {note}}
+	hidden := regexp.MustCompile(`name="(read|warned)" value="(\w+)"`)
+	for _, field := range hidden.FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
+		form.Set(field[1], field[2])
+	}
+	return page, form
+}
+
+// download returns the desk's decisions, signed.
+func (c *country) download(link string) *accreditation.File {
+	c.t.Helper()
+	return c.sign([]byte(browse(c.t, link+"decisions.json", nil, 200, "")))
+}
+
+// prompt returns what the signer of a file is shown.
+func prompt(f *accreditation.File) string { return strings.Join(f.Describe(), "\n") }
