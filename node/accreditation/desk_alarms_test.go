@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The clerk downloads a file of approvals, and then withdraws them. If the file is submitted anyway, the desk must raise an alert.
+// The clerk downloads a file of approvals, and then withdraws them. If the file is submitted anyway, the desk raises an alert.
 func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		fraud := c.apply("Evergreen")

@@ -75,9 +75,7 @@ func TestDeskViewsAndDecisionsShareOneList(t *testing.T) {
 		// An application that has changed replaces its row, and its former name warns no more.
 		c.update(bank, named("Falcon"))
 		browse(t, link+"application?id="+string(bank), nil, 200, "Changed since your decision")
-		if got := browse(t, link, nil, 200, "To review (2)"); strings.Contains(got, "Look-alike") || strings.Contains(got, "Sparkasse") {
-			t.Errorf("the list still has the former name:\n%s", got)
-		}
+		expectNoText(t, browse(t, link, nil, 200, "To review (2)"), "Look-alike", "Sparkasse")
 		list.expectScans(t, "after views and decisions", 1)
 
 		// An idle page reads nothing. The next view waits for a new list, because this registry lists quickly.

@@ -19,8 +19,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// requestLogLine matches the line for a slow or failed request. Its route is a pattern, so it lacks the secret of the desk's link.
-var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
+// requestLogLine matches the line for a slow or failed request. Its route is a pattern, so it lacks the link's token.
+var requestLogLine = regexp.MustCompile(
+	`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
 // startDesk serves the desk in dir for the registry at an address, and returns its link.
 func (c *country) startDesk(address, dir string) (link string, stop func()) {
