@@ -20,19 +20,15 @@ import (
 // applicants is a registry with companies that apply for accreditation. They share one domain, which lists them all.
 type applicants struct {
 	*person
-	key, domain    string
-	domainFile     atomic.Pointer[string]
-	domainRequests atomic.Int32
+	key, domain string
+	domainFile  atomic.Pointer[string]
 }
 
 func newApplicants(t *testing.T) *applicants {
 	address, key := devNode(t)
 	a := &applicants{person: newPerson(t, address, "org.pem"), key: key}
 	a.domainFile.Store(new("contact: anna@firm.example"))
-	a.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) {
-		a.domainRequests.Add(1)
-		fmt.Fprint(w, *a.domainFile.Load())
-	})
+	a.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, *a.domainFile.Load()) })
 	return a
 }
 

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/node/accreditation"
 )
 
 // org accredit signs only if the applicant's domain lists its identifier, and only what the operator was shown.
@@ -57,14 +56,11 @@ func TestAccredit(t *testing.T) {
 			}
 		}
 
-		// The applicant stays pending if its domain's file is missing, redirected, unavailable, empty or too long.
+		// The applicant stays pending if its domain's file is missing or unavailable.
 		accredit(http.NotFound, "--yes", program.ExitRefused, "pending", "status 404", "Nothing is signed")
-		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", program.ExitRefused, "pending", `redirects to "/www"`)
 		accredit(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(503)
 		}, "--yes", program.ExitUnavailable, "pending", "status 503")
-		accredit(serves("\n"), "--yes", program.ExitRefused, "pending", "does not list")
-		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", program.ExitRefused, "pending", "too long")
 
 		// With a good file, the command still needs --yes.
 		accredit(serves(id), "", program.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)

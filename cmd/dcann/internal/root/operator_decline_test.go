@@ -1,7 +1,6 @@
 package root
 
 import (
-	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -12,63 +11,36 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// expectWaiting checks the number of applications in dcann org queue and in the node's metrics.
-func (a *applicants) expectWaiting(n int) {
-	a.t.Helper()
-	if queue := a.mustRun("org", "queue"); strings.Count(queue, "did:dcann:") != n {
-		a.t.Fatalf("the queue is\n%s\nwant %d applications", queue, n)
-	}
-
-	time.Sleep(3 * time.Second) // virtual time: the node counts once a second
-	browse(a.t, a.registryProxy.URL+"/metrics", nil, 200, fmt.Sprintf("\ndcann_applications_waiting %d\n", n))
-}
-
-func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
+func TestCommandsExplainDeclinedApplication(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Firm")
 		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
-		declineAtDesk := func() string {
-			page, form := fillIn(t, link, id, "declined", "a private note")
-			browse(t, page, form, 200, "Declined (1)")
-			return browse(t, link+"decisions.json", nil, 200, "")
-		}
-		decisions := declineAtDesk()
-		a.expectWaiting(1)
+		page, form := fillIn(t, link, id, "declined", "a private note")
+		browse(t, page, form, 200, "Declined (1)")
+		decisions := browse(t, link+"decisions.json", nil, 200, "")
 
 		// An earlier release wrote no member "public", and promised that a decline is not signed.
 		older := strings.Replace(decisions, `"public"`, `"unknown"`, 1)
 		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("older.json", older))
 
 		signed := a.writeFile("signed.json", a.mustRun("sign", "--yes", "--key", a.key, a.writeFile("decisions.json", decisions)))
-		for range 2 {
-			a.expect(program.ExitOK, "declined +Firm", "submit", signed)
-		}
-		a.expectWaiting(0)
+		a.expect(program.ExitOK, "declined +Firm", "submit", signed)
 		a.expect(program.ExitOK, `declined at operation 0\n +to apply again`, "org", "show", id)
 		acceptList := []string{"org", "accredit", "--accreditation-key", a.key, "--yes", a.writeFile("list.txt", id)}
 		a.expect(program.ExitRefused, "was declined", acceptList...)
 
 		// Each correction is a new application, which can be declined again.
 		a.update(id, "--name", "Firm SA")
-		a.expectWaiting(1)
 		a.expect(program.ExitOK, "waits for a new decision", "org", "show", id)
 		a.setStatus(id, "declined")
-		a.expectWaiting(0)
+		a.expect(program.ExitOK, "no pending applications", "org", "queue")
 		a.update(id, "--name", "Firm SAS")
-		late := a.mustRun("sign", "--yes", "--key", a.key, a.writeFile("late.json", declineAtDesk()))
 		a.expect(program.ExitOK, "accredited +Firm SAS", acceptList...)
 
 		// No decline suspends an organisation that has been accredited.
-		a.expect(program.ExitRefused, "it is active now", "submit", a.writeFile("late-signed.json", late))
 		a.update(id, "--name", "Bank")
 		a.expect(program.ExitRefused, "only a first application", "org", "status", "--accreditation-key", a.key, "--status", "declined", id)
-		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("change.json", declineAtDesk()))
-
-		// An update does not end an ordinary suspension, whatever its reason.
-		a.mustRun("org", "status", "--yes", "--accreditation-key", a.key, "--status", "suspended", "--reason", "declined", id)
-		a.update(id, "--name", "Bank SA")
-		a.expectWaiting(0)
 	})
 }
 

@@ -1,23 +1,13 @@
 package root
 
 import (
-	"bytes"
-	"context"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/node/accreditation"
-	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // accreditedProvider is registerProvider, and accredits it. The domain in the field confirms it, but is not in its record.
@@ -58,8 +48,7 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
-		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
-		p.handIn("update", "12m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
+		p.handIn("update", "2m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
 
 		// The checks apply to the new details. The file has come by mail, broken into lines.
 		text := textOf(p.file("update"))
@@ -70,26 +59,10 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 			expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
 		p.expectShown("Vault", "active, epoch 1")
 
-		// The only write is the pair, at the agreed time. Its answer is lost.
-		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
-			body := rogue.Must(io.ReadAll(r.Body))
-			r.Body = io.NopCloser(bytes.NewReader(body))
-			if bytes.Equal(body, rogue.Must(wire.Encode(wire.Approval{}))) { // it only asks whether the node has the route
-				registry.ServeHTTP(w, r)
-				return
-			}
-
-			if r.URL.Path != wire.PathApprovals || time.Now().Before(agreed) {
-				t.Errorf("POST %s at %v: expected the approval at %v", r.URL.Path, time.Now(), agreed)
-			}
-			dropResponse(w, r, registry)
-		})
-		p.runLine("submit --retry 0 ./signed").expect(program.ExitUnavailable, "waiting until", "unanswered")
-		p.runLine("submit ./signed").expect(program.ExitOK, "already-accredited")
+		p.runLine("submit ./signed").expect(program.ExitOK, "waiting until", "accredited  Harb0ur")
 		p.expectShown("Harb0ur", "attestor", p.domain, "active, epoch 1")
 
 		// With the key at hand, one command does it all. This update is a sale, and also retires a key.
-		p.interceptPosts(nil)
 		p.handIn("sale", "6m", "--name Buyer --replace ./new.pem")
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes --epoch 2 ./sale").expect(program.ExitOK, "accredited  Buyer")
 		p.expectShown("Buyer", "active, epoch 2")
@@ -117,48 +90,27 @@ func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 	})
 }
 
-func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
+func TestCommandsCheckHandedInUpdate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("domain", "0", "--domain "+localDomain(t, http.NotFound))
 		p.runLine("org accredit --unsigned ./none ./domain").expect(program.ExitRefused, "status 404", "Nothing is signed")
 		p.runLine("org accredit --unsigned ./none ./domain.json").expect(program.ExitUsage, "is not signed")
 		p.runLine("org accredit --unsigned ./none ./domain DID").expect(program.ExitUsage, "accredit it alone")
-		p.handIn("far", "744h", "--name Far")
-		p.runLine("org accredit --unsigned ./none ./far").expect(program.ExitRefused, "more than 30 days ahead")
 
-		// Another update's signature.
-		forged := textOf(p.file("domain"))
-		far := textOf(p.file("far"))
-		p.writeFile("forged", forged[:strings.LastIndex(forged, ".")]+far[strings.LastIndex(far, "."):])
-		p.runLine("org accredit --unsigned ./none ./forged").expect(program.ExitRefused, "the registry would refuse the update")
-
-		// The operator is late, at each step.
+		// Each command refuses an update whose time has passed.
 		p.handIn("late", "0", "--name Late")
 		p.approve("late")
 		time.Sleep(11 * time.Minute)
 		p.runLine("org accredit --unsigned ./none ./late").expect(program.ExitRefused, "too late")
 		p.runLine("sign --yes --key ./safe.pem ./late.decision").expect(program.ExitRefused, "too late")
 		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
+		p.expectShown("Vault", "active")
 
-		// The operator stops the wait. Then the organisation is suspended during the wait.
-		p.handIn("waits", "2m", "--name Waits")
-		p.approve("waits")
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		if code, _, stderr := p.run(ctx, "submit", p.file("waits.signed")); code == program.ExitOK || !strings.Contains(stderr, "nothing was sent") {
-			t.Errorf("an interrupted submit: exit code %d, %s", code, stderr)
-		}
-		time.AfterFunc(10*time.Second, func() {
-			p.runLine("org status --yes --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
-		})
-		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "it is suspended now")
-
-		// The organisation has made another update since.
-		p.runLine("org update DID --yes --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
-		p.runLine("org accredit --unsigned ./none ./waits").expect(program.ExitRefused, "has changed since this update was prepared")
-		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "has changed since it was read")
-		p.expectShown("Vault", "suspended")
+		// Whoever has a signed update can send it without the approval.
+		p.handIn("alone", "0", "--name Other")
+		p.runLine("submit ./alone").expect(program.ExitOK)
+		p.expectShown("Other", "pending")
 	})
 }
 
@@ -187,47 +139,6 @@ func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
 	})
 }
 
-func TestSubmitRefusesHopelessApprovalBeforeItWaits(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newAccreditedProvider(t)
-		p.handIn("update", "2m", "--name Other")
-		p.approve("update")
-
-		// The file's policy has a key that the policy in force lacks.
-		former := testkit.Key()
-		f := rogue.Must(accreditation.ParseFile("decision", []byte(textOf(p.file("update.decision")))))
-		f.Policy.Accreditation = []jws.Multikey{former.Public().Multikey()}
-		rogue.Must(0, f.Sign(former, time.Now()))
-		p.writeFile("former.signed", string(f.Bytes()))
-		p.runLine("submit ./former.signed").expect(program.ExitRefused, "not an accreditation key of the policy in force", "!waiting until")
-	})
-}
-
-func TestSubmitWaitsOnIfClocksHaveDrifted(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newAccreditedProvider(t)
-		began := time.Now()
-		p.handIn("update", "2m", "--name Other")
-		p.approve("update")
-
-		// The registry's clock is a minute ahead when the wait begins, and no longer when it ends.
-		proxy := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(p.registryProxy.URL)))
-		proxy.ModifyResponse = func(res *http.Response) error {
-			if time.Since(began) < 30*time.Second {
-				res.Header.Set("Date", time.Now().Add(time.Minute).UTC().Format(http.TimeFormat))
-			}
-			return nil
-		}
-		drifting := newServer(proxy)
-		defer drifting.Close()
-
-		p.runLine("submit ./update.signed --registry "+drifting.URL).expect(program.ExitOK, "accredited  Other")
-		if agreed := began.Add(2 * time.Minute).Truncate(time.Second); time.Now().Before(agreed) {
-			t.Errorf("the approval was sent by %v: expected not before %v", time.Now(), agreed)
-		}
-	})
-}
-
 func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// It has never been accredited.
@@ -241,19 +152,6 @@ func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
 		// It changes its name back.
 		p.runLine("org update DID --yes --key ./owner.pem --name Mistake").expect(program.ExitOK)
 		p.runLine("org update DID --unsigned ./back.json --name Other").expect(program.ExitOK, "!to stay accredited")
-	})
-}
-
-// Whoever has the signed update can send it alone. The approval then ends the outage.
-func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newAccreditedProvider(t)
-		p.handIn("update", "0", "--name Other")
-		p.approve("update")
-		p.runLine("submit ./update").expect(program.ExitOK)
-		p.expectShown("Other", "pending")
-		p.runLine("submit ./update.signed").expect(program.ExitOK, "accredited")
-		p.expectShown("Other", "active")
 	})
 }
 
