@@ -139,6 +139,46 @@ func TestZoneQuorumAloneDoesNotLetNewLeaderSign(t *testing.T) {
 	})
 }
 
+// The registry's own witness may have lost its data together with the nodes.
+func TestSlowAuditorObjectsBeforeForkIsSigned(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		ws := newTwoQuorums(t)
+		ws.publishesWithQuorum(t, start(t, t.TempDir(), ws.configure))
+
+		ws.servers[ownWitness].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "0", http.StatusConflict) })
+		ws.delay(zoneAuditor, 3*time.Second)
+		second := &witnessGroup{keyModule: keyModule{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
+		n := start(t, t.TempDir(), func(c *Config) {
+			second.configure(c)
+			c.QuorumWait = logsigner.QuorumWait
+		})
+		testkit.Eventually(t, "the auditor objects", func() bool { return len(n.Objections()) > 0 })
+		if second.signatures() > 0 {
+			t.Errorf("%d checkpoints of a fork were signed, want 0", second.signatures())
+		}
+	})
+}
+
+func TestNewLeaderWaitsOnceForHungAuditor(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		ws := newTwoQuorums(t)
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			ws.configure(c)
+			c.QuorumWait = logsigner.QuorumWait
+		})
+		ws.publishesWithQuorum(t, f.leader())
+
+		ws.servers[zoneAuditor].Answer(neverAnswers)
+		f.server(f.leader().cfg.Name).halt()
+		n := f.leader()
+		began := time.Now()
+		ws.publishesWithQuorum(t, n)
+		if took := time.Since(began); took > 11*time.Second {
+			t.Errorf("the write was published after %s, want one wait of 8s", took)
+		}
+	})
+}
+
 func TestLeaderCutOffFromZoneAuditorHandsOver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)

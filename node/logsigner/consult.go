@@ -42,7 +42,8 @@ var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
 
 // Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log.
 // That detects a registry whose disks were all rolled back, before it signs a fork. Of two quorums, it is always
-// the first: if either would do, two signers could each reach one of them. Any witness can object.
+// the first: if either would do, two signers could each reach one of them. Any witness can object. The first quorum may have
+// been rolled back with the registry, so Consult also waits for the second while working witnesses can complete it.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrAhead, in this and later
 // calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are
@@ -57,7 +58,9 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	answers := make(chan answer, len(all))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	pending := Round{trust: ws.trust, began: time.Now(), working: map[string]time.Duration{}}
 	for _, w := range all {
+		pending.working[w.Name] = time.Duration(ws.states[w.Name].patience.Load())
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
 	}
 
@@ -65,11 +68,15 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	failures := ""
 	for range all {
 		if ws.trust.IsFirstQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
-			timer := time.AfterFunc(objectionGrace, cancel)
+			timer := time.AfterFunc(max(objectionGrace, pending.waitForSecondQuorum(agree)), cancel)
 			defer timer.Stop()
 		}
 		a := <-answers
 		agree[a.name] = a.err == nil
+		delete(pending.working, a.name)
+		if a.err != nil && ctx.Err() != nil && ws.trust.IsFirstQuorum(agree) && !ws.trust.IsQuorum(agree) {
+			ws.states[a.name].patience.Store(0) // it hangs, and must not delay the checkpoint a second time
+		}
 		if a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
 			ws.states[a.name].prompt.Store(false) // the next checkpoint does not wait for this witness
