@@ -57,7 +57,7 @@ func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 		return Catalog{}
 	}
 
-	// Find out first whether a bucket is gone, or the restore would wait for it as for its own files.
+	// Find out first whether a bucket or a share is gone, or the restore would wait for it as for its own files.
 	err := ch.probe(ctx, ch.BackupDir)
 	var c Catalog
 	if err == nil {
@@ -83,6 +83,7 @@ func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 func (ch *Choice) probe(ctx context.Context, location string) error {
 	env := ch.WithDefaultRetry(shortRetry)
 	env.Retry = new(min(*env.Retry, shortRetry))
+	env.listLimit = max(*env.Retry, startupWait)
 	from, err := openStore(env, location, 0)
 	if err != nil {
 		return err

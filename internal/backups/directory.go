@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -27,10 +28,13 @@ func newDirectory(env Env, dir string, minFree uint64) *directory {
 func (d *directory) path(name string) string { return filepath.Join(d.dir, name) }
 func (d *directory) close()                  {}
 
+// readDir is a variable, so that tests can make it hang.
+var readDir = os.ReadDir
+
 func (d *directory) list(ctx context.Context, prefix, after string) ([]File, error) {
 	var found []File
-	err := d.disk.do(ctx, func() error {
-		entries, err := os.ReadDir(d.dir)
+	err := d.disk.doWithin(ctx, cmp.Or(d.env.listLimit, stallLimit), func() error {
+		entries, err := readDir(d.dir)
 		if err != nil {
 			return Usagef("cannot list the backups: %w: expected a directory that exists, and that this user can read", err)
 		}

@@ -46,8 +46,10 @@ func (d *disk) doWithin(ctx context.Context, limit time.Duration, call func() er
 			return err
 		case <-cancelled:
 			cancelled = nil
-			limit = cancelGrace
-			timer.Reset(limit)
+			if limit > cancelGrace {
+				limit = cancelGrace
+				timer.Reset(limit)
+			}
 		case <-timer.C:
 			hung := fmt.Errorf("%s has not responded for %s: check the disk, share or program behind it", d.name, limit)
 			d.hung.Store(&hung)

@@ -19,6 +19,8 @@ type Env struct {
 	Retry  *time.Duration // how long to wait for an unavailable bucket; nil means the job's default
 
 	Timeout time.Duration // how long a bucket may stay silent in one attempt; 0 means the job's default
+
+	listLimit time.Duration // how long listing a directory may take; 0 means stallLimit
 }
 
 // WithDefaultRetry returns e with Retry set to retry, unless it is already set.

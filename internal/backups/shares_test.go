@@ -139,3 +139,30 @@ func TestHungDirectoryEndsBackup(t *testing.T) {
 		}
 	})
 }
+
+// A server's start, and a restore from other files, can both do without backup-dir.
+func TestHungBackupDirDelaysOnlyBriefly(t *testing.T) {
+	defer func() { readDir = os.ReadDir }()
+	testkit.Virtual(t, func(t *testing.T) {
+		readDir = func(string) ([]os.DirEntry, error) {
+			<-t.Context().Done()
+			return nil, os.ErrDeadlineExceeded
+		}
+
+		began := time.Now()
+		if _, err := ListNames(t.Context(), quiet, "share", ""); err == nil || time.Since(began) != startupWait {
+			t.Errorf("a start got %v after %s: expected an error after %s", err, time.Since(began), startupWait)
+		}
+
+		for retry, want := range map[time.Duration]time.Duration{LongRetry: shortRetry, 0: startupWait} {
+			var said strings.Builder
+			env := envWith(time.Now, &said).WithDefaultRetry(retry)
+			choice := Choice{Input: &Input{Env: env}, Destination: "copies", BackupDir: "share"}
+			began = time.Now()
+			choice.ListBackupDir(t.Context(), Catalog{})
+			if time.Since(began) != want || !strings.Contains(said.String(), "share has not responded") {
+				t.Errorf("a restore said %q after %s: expected a warning after %s", said.String(), time.Since(began), want)
+			}
+		}
+	})
+}

@@ -24,6 +24,7 @@ const startupWait = 5 * time.Second
 func listAtStartup(ctx context.Context, env Env, location, prefix string) ([]File, error) {
 	ctx, cancel := context.WithTimeout(ctx, startupWait)
 	defer cancel()
+	env.listLimit = startupWait
 	from, err := openStore(env, location, 0)
 	if err != nil {
 		return nil, err
