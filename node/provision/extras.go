@@ -146,6 +146,8 @@ func (x *extras) inherit(env Env, members []member) {
 			case isTaken:
 			case fields[name].Is("path"):
 				x.take(m, name, fields[name].Value.String())
+			case name == "zone": // a directory may be relative to the member's file
+				x.settings[name] = strings.Join(m.config.Zone, ",")
 			default:
 				x.settings[name] = values[name]
 			}
