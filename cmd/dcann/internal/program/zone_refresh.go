@@ -23,6 +23,8 @@ import (
 
 // sharedZone has the latest refresh of a run. It is safe for concurrent use.
 type sharedZone struct {
+	optional atomic.Bool // see AwaitZone
+
 	mu     sync.Mutex
 	latest *zoneRefresh // nil before the first
 }
@@ -60,8 +62,11 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // BeginZone starts to refresh the root zone, if the command has one. Its errors are left to FollowZone.
 func (s *Session) BeginZone() { _, _ = s.beginZone() }
 
-// AwaitZone returns when a refresh that has begun is over, whatever its result.
+// AwaitZone returns when a refresh that has begun is over, whatever its result. It is for a write, which needs the zone only for
+// its proof. So it ends the retries of --retry: an outage of the zone must not hold up the removal of a stolen key.
 func (s *Session) AwaitZone(ctx context.Context) error {
+	s.zone.optional.Store(true)
+
 	s.zone.mu.Lock()
 	refresh := s.zone.latest
 	s.zone.mu.Unlock()
@@ -123,7 +128,8 @@ func (s *Session) beginZone() (*zoneRefresh, error) {
 	s.Network().Go(func(ctx context.Context) {
 		defer close(refresh.done)
 		waitingHelps := func(err error) (bool, time.Duration) {
-			return follower.Zone() == nil && errors.Is(err, registry.Unavailable), 0 // a stored copy serves at once
+			needed := follower.Zone() == nil && !s.zone.optional.Load() // a stored copy serves at once
+			return needed && errors.Is(err, registry.Unavailable), 0
 		}
 		refresh.err = retry.Run(ctx, s.RetryIf(waitingHelps), func() error { return follower.RefreshQuickly(ctx) })
 	})
