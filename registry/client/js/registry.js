@@ -329,7 +329,7 @@ export class Registry {
   async #strandWithUnsignedEndpoint(strands, policy, options) {
     const providers = new Map()
     for (const strand of strands) {
-      const urls = [strand.endpoints ?? []].flat()
+      const urls = [strand.endpoint ?? [], strand.endpoints ?? []].flat() // a node of 0.20.0 sends both
       if (urls.length === 0) continue
 
       if (!providers.has(strand.provider)) {

@@ -69,6 +69,25 @@ test('a connection is not reused after its body was abandoned', async (t) => {
   assert.equal(world.connections, 3)
 })
 
+test('a TLS handshake begins under fake timers', { timeout: 20_000 }, async (t) => {
+  const world = await play(t)
+  const server = net.createServer()
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  const company = new Company({ ...world.options, resolver: `https://127.0.0.1:${server.address().port}` })
+  t.after(() => company.close())
+
+  t.mock.timers.enable({ apis: ['setImmediate'] })
+  const stop = new AbortController()
+  const aborted = assert.rejects(company.resolve(shared.company, { signal: stop.signal }), { reason: 'aborted' })
+  const [socket] = await once(server, 'connection')
+  t.after(() => socket.destroy())
+  const [hello] = await once(socket, 'data')
+  assert.equal(hello[0], 22) // the record type of a handshake
+  stop.abort()
+  await aborted
+})
+
 // It accepts nothing until the flag is set, and then forwards to the test's server.
 const stalledListener = `
   const net = require('node:net')
