@@ -187,7 +187,7 @@ func (s *store) checkWritable() error {
 
 func (s *store) checkSpace() error {
 	if free, err := vfsutil.Free(string(s.Dir)); err == nil && free < s.reserve {
-		return fmt.Errorf("the resolver's disk has %d MiB free: expected at least %d MiB", free>>20, s.reserve>>20)
+		return cause.DiskFull.Errorf("the resolver's disk has %d MiB free: expected at least %d MiB", free>>20, s.reserve>>20)
 	}
 	return nil
 }

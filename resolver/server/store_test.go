@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/resolver"
@@ -66,6 +67,9 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 
 	if err := s.Update(resolver.Counts, resolver.Key{2}, setOne); err == nil || !strings.Contains(err.Error(), "MiB free") {
 		t.Errorf("Update on a full disk: got %v, want an error that names the free space", err)
+	}
+	if got := cause.Of(s.check()); got != cause.DiskFull {
+		t.Errorf("check on a full disk: got the cause %q, want %q", string(got), string(cause.DiskFull))
 	}
 }
 
