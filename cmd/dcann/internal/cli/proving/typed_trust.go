@@ -14,6 +14,8 @@ import (
 // This file gives a typed --trust its effect in the commands that otherwise need no proof. DCANN_TRUST does not count, since it is
 // set for many commands at once, and they may ask other registries.
 
+var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
+
 // CheckRegistry fails if --trust is typed, and no log of that file has signed the checkpoint of c.
 func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) error {
 	if !s.Typed("trust") {
@@ -26,7 +28,7 @@ func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) er
 
 	checkpoint, err := c.Checkpoint(ctx)
 	if err != nil {
-		return fmt.Errorf("cannot check the registry against --trust: %w", err)
+		return registryUnchecked.Of(fmt.Errorf("cannot check the registry against --trust: %w", err))
 	}
 	if _, err := trust.Open(checkpoint); err != nil {
 		return errtag.ProofUntrusted.Of(registry.Errorf(registry.Unverifiable, "the registry at %s does not match %s: %v",
@@ -35,11 +37,29 @@ func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) er
 	return nil
 }
 
-// Record returns a record as c states it or, if --trust is typed, as its log proves it.
+// Record returns a record as c states it or, if --trust is typed, as its log proves it. A proved result has neither a position nor
+// the time of an organisation's status, so these two stay the word of c.
 func Record(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
 	if !s.Typed("trust") {
 		return c.Record(ctx, id)
 	}
+	proved, err := provedRecord(ctx, s, id)
+	if err != nil {
+		return wire.Record{}, err
+	}
+
+	stated, err := c.Record(ctx, id)
+	if err != nil || stated.Head != proved.Head { // as for a record of another country
+		return proved, nil
+	}
+	proved.Position = stated.Position
+	if proved.Organisation != nil && stated.Organisation != nil && proved.Organisation.Status == stated.Organisation.Status {
+		proved.Organisation.Since = stated.Organisation.Since
+	}
+	return proved, nil
+}
+
+func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire.Record, error) {
 	p, err := New(ctx, s, id)
 	if err != nil {
 		return wire.Record{}, err
@@ -54,11 +74,11 @@ func Record(ctx context.Context, s *program.Session, c *client.Client, id regist
 }
 
 // CheckHistory fails if --trust is typed, and the log proves another newest operation than the last of history.
-func CheckHistory(ctx context.Context, s *program.Session, c *client.Client, history *registry.Replay) error {
+func CheckHistory(ctx context.Context, s *program.Session, history *registry.Replay) error {
 	if !s.Typed("trust") {
 		return nil
 	}
-	r, err := Record(ctx, s, c, history.Lineage().ID)
+	r, err := provedRecord(ctx, s, history.Lineage().ID)
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := proving.CheckHistory(ctx, s, reg, history); err != nil {
+	if err := proving.CheckHistory(ctx, s, history); err != nil {
 		return err
 	}
 	inv := signing.Inventory(ctx, s, reg, history)

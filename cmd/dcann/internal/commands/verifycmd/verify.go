@@ -52,7 +52,8 @@ verify an old bundle as of its own time. If one of its signing keys has since be
 the trust file from the day that you saved it.
 
 Each file is reported. The exit code is 0 if all bundles and grants are valid, and 1 if one is
-invalid. It is 2 if a check cannot be made, as when a file or the bundle for a grant is missing.`,
+invalid. Otherwise it is 2 if a check cannot be made, as when a file or the bundle for a grant is
+missing.`,
 		Example: `  dcann verify --trust trust.txt bundle.json
   dcann verify --trust trust.txt vault.json alice.json
   dcann verify --trust trust.txt alice.json alice.grant
@@ -93,7 +94,18 @@ func runVerify(opts *verifyOptions) error {
 			}
 		}))
 	}
-	return errors.Join(v.failures...)
+	return joinFailures(v.failures)
+}
+
+// joinFailures joins the errors of all files. An invalid file decides the exit code, so that a missing one cannot hide a forgery.
+func joinFailures(failures []error) error {
+	anyInvalid := slices.ContainsFunc(failures, func(err error) bool { return program.ExitCode(err) == program.ExitRefused })
+	for i, err := range failures {
+		if anyInvalid && program.ExitCode(err) == program.ExitUsage {
+			failures[i] = errors.New(err.Error())
+		}
+	}
+	return errors.Join(failures...)
 }
 
 // verifying collects the result of each argument.
