@@ -10,6 +10,8 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
@@ -139,7 +141,12 @@ func (r *listing) begin(out string) error {
 // controls matches the characters that a terminal obeys. Tabs and line ends are a cell's own text.
 var controls = regexp.MustCompile(`[^\P{Cc}\t\r\n]`)
 
-func withoutControls(cell string) string { return controls.ReplaceAllStringFunc(cell, text.Visible) }
+func withoutControls(cell string) string {
+	if !strings.ContainsFunc(cell, unicode.IsControl) { // much quicker than the expression, and true of nearly all cells
+		return cell
+	}
+	return controls.ReplaceAllStringFunc(cell, text.Visible)
+}
 
 // openFile opens the file of --out. It resumes an interrupted run, or says why it does not.
 func (r *listing) openFile(out, task string) (err error) {
