@@ -68,8 +68,8 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	if err := s.Update(resolver.Counts, resolver.Key{2}, setOne); err == nil || !strings.Contains(err.Error(), "MiB free") {
 		t.Errorf("Update on a full disk: got %v, want an error that names the free space", err)
 	}
-	if got := cause.Of(s.check()); got != cause.DiskFull {
-		t.Errorf("check on a full disk: got the cause %q, want %q", string(got), string(cause.DiskFull))
+	if got := cause.Of(s.checkWritable()); got != cause.DiskFull {
+		t.Errorf("checkWritable on a full disk: got the cause %q, want %q", string(got), string(cause.DiskFull))
 	}
 }
 
