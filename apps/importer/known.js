@@ -182,20 +182,22 @@ class Matcher {
   }
 }
 
+const maxSwapsByChance = 2
+
 /**
  * Pairs transactions whose day and month are swapped. A daily fare has such partners by chance. So they are alike only
- * if most transactions have one, and otherwise near if the payment does not recur.
+ * if most transactions have one, or several that do not recur. Otherwise those that do not recur are near.
  * @param {Matcher} matcher
  * @param {DataRecord[]} transactions all of the part
  */
 function matchSwapped(matcher, transactions) {
   const pairs = matcher.find(matcher.stored, unsignedKey, (record) => [swappedKey(record)])
-  if (pairs.length * 2 > matcher.fresh.length) return { alike: matcher.take(pairs), near: 0 }
-
   const equalPayments = new Map()
   for (const record of transactions) addToGroup(equalPayments, sizeAndWords(record), record)
   const single = pairs.filter(([record]) => equalPayments.get(sizeAndWords(record)).length === 1)
-  return { alike: 0, near: matcher.take(single) }
+
+  const isMisread = pairs.length * 2 > matcher.fresh.length || single.length > maxSwapsByChance
+  return isMisread ? { alike: matcher.take(pairs), near: 0 } : { alike: 0, near: matcher.take(single) }
 }
 
 /** @param {string} date such as 2026-03-14 */

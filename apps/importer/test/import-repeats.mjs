@@ -219,3 +219,11 @@ test('payments that were stored with day and month swapped are named', async () 
     )
   }
 })
+
+test('a long export does not hide that a short one was stored with day and month swapped', async () => {
+  const short = 'Date,Text,Amount\n02/03/2026,Tea,-2.00\n04/03/2026,Inn,-18.00\n05/03/2026,Vet,-60.00'
+  const later = [14, 15, 16, 17, 18].map((day) => `${day}/03/2026,Cab,-${day}.50`)
+  const account = await accountWith(short, { dateOrder: 'mdy' })
+  const { alike, near } = await account.read([short, ...later].join('\n'), { dateOrder: 'dmy' })
+  assert.deepEqual({ alike, near }, { alike: 3, near: 0 })
+})
