@@ -76,12 +76,17 @@ func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path := r.URL.Path
 	c.log = append(c.log, r.Method+" "+path)
 
+	refusal := 0
+	if c.refuses != nil {
+		refusal = c.refuses(r.Method, path)
+	}
+
 	content, exists := c.files[path]
 	switch {
 	case !slices.Contains([]string{"GET", "HEAD", "PUT", "DELETE"}, r.Method):
 		w.WriteHeader(http.StatusMethodNotAllowed)
-	case c.refuses != nil && c.refuses(r.Method, path) != 0:
-		w.WriteHeader(c.refuses(r.Method, path))
+	case refusal != 0:
+		w.WriteHeader(refusal)
 	case strings.HasSuffix(path, "/"):
 		c.serveFolder(w, r.Method, path)
 	case r.Method == "PUT":
@@ -406,6 +411,32 @@ func TestMoveAtUpstreamThatAllowsOnlyCustomersFolders(t *testing.T) {
 		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
 		s.equal("files after the move", server.count("/"), 0)
 	})
+}
+
+// The test's own burst of requests must not stop a move that stays within the server's limit.
+func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				server := &contractServer{files: map[string]string{}}
+				s := newUpstreamScene(t, server)
+				perSecond := map[int64]int{}
+				server.with(func() {
+					server.refuses = func(_, _ string) int {
+						perSecond[time.Now().Unix()]++
+						if perSecond[time.Now().Unix()] > 20 {
+							return status
+						}
+						return 0
+					}
+				})
+
+				s.equal("copied files", must(s.moveAway()), 1)
+				s.equal("files after the move", server.count("/"), 0)
+			})
+		})
+	}
 }
 
 func TestRepairedUpstreamNeedsNoRestart(t *testing.T) {

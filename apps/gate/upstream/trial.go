@@ -4,12 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/retry"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
@@ -31,6 +37,8 @@ type trial struct {
 	folder
 	unlisted bool        // the server lists no folders
 	refused  atomic.Bool // the server has refused a file
+	slowed   atomic.Bool // the server has asked to wait
+	gaveUp   atomic.Bool // waiting has not helped, so no further request is repeated
 
 	mu      sync.Mutex
 	written map[string]bool // the paths of files and folders
@@ -40,7 +48,7 @@ type trial struct {
 func (v *Vault) beginTrial(ctx context.Context, dir string) (*trial, error) {
 	t := &trial{written: map[string]bool{}}
 	noting := *v
-	noting.onPut = t.note
+	noting.trial = t
 
 	const create = true
 	var err error
@@ -54,6 +62,56 @@ func (v *Vault) beginTrial(ctx context.Context, dir string) (*trial, error) {
 		return nil, err
 	}
 	return t, nil
+}
+
+// A trial's burst of requests can hit a rate limit that customers never reach, and that says nothing about the contract.
+const (
+	busyPatience = 30 * time.Second // for one request
+	busyRest     = 2 * time.Second  // after the trial, so that the move that waits for it does not hit the limit
+)
+
+var errBusy = errors.New("the upstream is busy")
+
+// sendPatiently repeats a request while the server answers 429 or 503, and returns the last response.
+func (t *trial) sendPatiently(ctx context.Context, r request,
+	send func(context.Context, request) (*http.Response, error)) (*http.Response, error) {
+	if r.method == http.MethodPut {
+		t.note(r.path)
+	}
+	body, rewinds := r.body.(io.Seeker)
+	if r.body != nil && !rewinds || t.gaveUp.Load() {
+		return send(ctx, r)
+	}
+
+	var last *http.Response
+	busy := func(err error) (bool, time.Duration) {
+		if !errors.Is(err, errBusy) {
+			return false, 0
+		}
+		t.slowed.Store(true)
+		return true, vault.RetryAfter(last.Header)
+	}
+	policy := retry.Policy{For: busyPatience, First: 250 * time.Millisecond, Max: busyRest, Jitter: true, If: busy}
+	err := retry.Run(ctx, policy, func() (err error) {
+		if last != nil && rewinds {
+			if _, err := body.Seek(0, io.SeekStart); err != nil {
+				return err
+			}
+		}
+
+		last, err = send(ctx, r)
+		if err == nil && (last.StatusCode == http.StatusTooManyRequests || last.StatusCode == http.StatusServiceUnavailable) {
+			discard(last)
+			last.Body = http.NoBody
+			return errBusy
+		}
+		return err
+	})
+	if errors.Is(err, errBusy) {
+		t.gaveUp.Store(true)
+		return last, nil
+	}
+	return last, err
 }
 
 // note records a file, and its parents up to the scratch folder.
@@ -92,6 +150,9 @@ func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
 	}
 	if err != nil {
 		err = fmt.Errorf("%w. Delete the test folder %s yourself", err, t.dir)
+	}
+	if t.slowed.Load() {
+		timeutil.Sleep(ctx, busyRest)
 	}
 	return append(findings, Finding{Test: "cleaning up", Err: err})
 }

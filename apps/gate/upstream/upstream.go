@@ -70,7 +70,7 @@ type Vault struct {
 	options    Options
 	credential *pemfile.Watched[string]
 	writes     *writeState
-	onPut      func(path string) // set only in a trial's copy
+	trial      *trial // set only in a trial's copy
 }
 
 // New returns a client for the upstream whose root is the URL base. It sends no request.
@@ -192,14 +192,17 @@ type request struct {
 	length       int64       // of body; -1 if unknown
 }
 
-// send makes one request, and follows no redirect. The caller must close the response body. After that, r.body is no longer
-// read.
+// send makes a request, and follows no redirect. The caller must close the response body. After that, r.body is no longer read.
 func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
+	if v.trial != nil {
+		return v.trial.sendPatiently(ctx, r, v.sendOnce)
+	}
+	return v.sendOnce(ctx, r)
+}
+
+func (v *Vault) sendOnce(ctx context.Context, r request) (*http.Response, error) {
 	if r.header == nil {
 		r.header = http.Header{}
-	}
-	if v.onPut != nil && r.method == http.MethodPut {
-		v.onPut(r.path)
 	}
 	r.header["Accept-Encoding"] = []string{"identity"} // otherwise the transport would request gzip, and decompress it
 	r.header["User-Agent"] = []string{"dcann-gate"}
