@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
 )
 
 // leave takes Alice's strand out of her passport without telling the gate, as a move from a dead vault does.
@@ -192,4 +194,27 @@ func TestEraseDuringOutageDecidesOnceTheRegistryIsBack(t *testing.T) {
 			})
 		}
 	}
+}
+
+// noCountry trusts no registry.
+type noCountry struct{ resolver.Trust }
+
+func (noCountry) Registry(context.Context, registry.Country) (resolver.Registry, error) {
+	return resolver.Registry{}, &resolver.Error{Kind: resolver.Untrusted}
+}
+
+func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := s.giveGrant(nil)
+		trust := s.vault.Config.Trust
+
+		customers := s.restart(func(c *gate.Config) { c.Trust = noCountry{trust} })
+		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
+		s.wantReason(vault.NotFound, errOf(customers.Get(t.Context(), s.alice.ID)))
+
+		s.restart(func(c *gate.Config) { c.Trust = trust })
+		s.wantReason(grant.StrandGone, errOf(s.shopSession(g).Token(t.Context())))
+	})
 }

@@ -18,7 +18,7 @@ import (
 //
 // A holder who has left this vault while it was down has given her grants successors elsewhere. A revocation would make
 // their companies delete data that is still shared, and her wallet would revoke the successors. Only her passport shows
-// whether she has left, so nothing is decided without a fresh proof of it.
+// whether she has left, so nothing is revoked without a fresh proof of it.
 
 // removalLookupTimeout limits how long a removal waits for the holder's registry.
 const removalLookupTimeout = 5 * time.Second
@@ -32,6 +32,8 @@ var (
 
 	// ErrSilentRegistry is an ErrUndecided that has cost the whole timeout.
 	ErrSilentRegistry = fmt.Errorf("%w, and its registry does not respond", ErrUndecided)
+
+	errUntrustedCountry = fmt.Errorf("%w, and its registry is suspended, or is not one that this vault trusts", ErrUndecided)
 )
 
 // EndForProvider ends a holder's live grants on the place at path, or on AllPlaces, before the provider removes that. It
@@ -44,7 +46,9 @@ func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path stri
 	}
 
 	record, err := gs.proveHolder(ctx, holder)
-	if err != nil {
+	if errors.Is(err, errUntrustedCountry) && path == AllPlaces {
+		record = new(registry.Record) // no proof may ever come, and an erase must end: stop the grants as if she had left
+	} else if err != nil {
 		return err
 	}
 	if err := gs.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
@@ -128,6 +132,8 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	switch err := parties.RequireProved(p.Party); {
 	case p.Missing: // a node that has caught up proves its absence, as after the registry has lost it in a restore
 		return nil, nil
+	case errors.Is(err, grant.CountrySuspended):
+		return nil, errUntrustedCountry
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrSilentRegistry
 	case err != nil:
