@@ -122,3 +122,26 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		}
 	})
 }
+
+// A gate keeps its folders while its upstream fails its test. That must not keep a holder from closing her passport.
+func TestPassportCloseAbandonsFolderAtUnsafeUpstream(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.useUpstream(d.newVault, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, "/absent") { // the gate's test gets 200 for a file that does not exist
+				dav.ServeHTTP(w, r)
+			}
+		})
+		d.phone.mustRun("vault", "add", "other", "--class", purchases, "--provider", string(d.newVault.id), "--yes")
+		closeArgs := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes"}
+
+		d.phone.expectExit(program.ExitRefused, "add --abandon", closeArgs...)
+		d.expectShopReads(d.grant, "shoes")
+
+		d.phone.expectExit(program.ExitOK, "ask Next Vault to delete other", append(closeArgs, "--abandon")...)
+		d.phone.expectStdoutContains("deactivated", "passport", "show")
+		if kept, left := d.countPlaces(d.newVault), d.countPlaces(d.oldVault); kept != 1 || left != 0 {
+			t.Errorf("the unsafe vault has %d places and the other %d: expected 1 and 0", kept, left)
+		}
+	})
+}
