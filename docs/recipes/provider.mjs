@@ -1,6 +1,8 @@
 // provider.mjs
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto'
+import { lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
+import { BlockList } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SignJWT } from 'jose'
 
@@ -88,6 +90,25 @@ async function fetchBundle(provider) {
 }
 
 /**
+ * A registry chooses the URLs of a referral, and must not reach your network with them. A local test registry may.
+ * @param {string} url
+ */
+async function mayFollow(url) {
+  if (['localhost', '127.0.0.1', '[::1]'].includes(new URL(registry).hostname)) return true
+  if (!url.startsWith('https://')) return false
+
+  const inside = new BlockList()
+  const ranges = '0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.168.0.0/16'
+  for (const range of ranges.split(' ')) {
+    const [network, bits] = range.split('/')
+    inside.addSubnet(network, Number(bits))
+  }
+  const isPublic = ({ address, family }) => (family === 4 ? !inside.check(address) : /^[23]\w{3}:/.test(address))
+  const found = await lookup(new URL(url).hostname.replace(/^\[|\]$/g, ''), { all: true })
+  return found.every(isPublic)
+}
+
+/**
  * Sends a statement to the passport's registry, and returns the status. Another country's registry needs the provider's proof.
  * @param {string} provider
  * @param {string} statement
@@ -105,8 +126,9 @@ async function sendStatement(provider, statement) {
   let answer = await send(node, 'application/jwt', statement)
   for (let hops = 0; answer.status === 421 && hops < 5; hops++) {
     const { endpoints = [], detail } = await answer.json()
-    node = endpoints.find((url) => url.startsWith('https://') || registry.startsWith('http://'))
-    if (!node) throw new Error(`421: ${detail}`)
+    const allowed = await Promise.all(endpoints.map((url) => mayFollow(url).catch(() => false)))
+    node = endpoints[allowed.indexOf(true)]
+    if (!node) throw new Error(`421: ${detail}. No node of that country was found at a public https address`)
     answer = await send(node, 'application/jwt', statement)
   }
 

@@ -1,7 +1,9 @@
 # provider.py
 import hashlib
+import ipaddress
 import json
 import os
+import socket
 import sys
 import time
 from datetime import datetime
@@ -106,6 +108,19 @@ def fetch_bundle(provider: str) -> list[object]:
         query = f"from={record.get('from', 0) + count}"
 
 
+def may_follow(url: str) -> bool:
+    """A registry chooses the URLs of a referral, and must not reach your network with them. A local test registry may."""
+    if urlsplit(registry).hostname in ("localhost", "127.0.0.1", "::1"):
+        return True
+    try:
+        # The URL is parsed as it will be sent.
+        target = urlsplit(requests.Request("POST", url).prepare().url or "")
+        found = socket.getaddrinfo(target.hostname, None)
+    except (OSError, ValueError):
+        return False
+    return target.scheme == "https" and all(ipaddress.ip_address(entry[4][0]).is_global for entry in found)
+
+
 def send_statement(provider: str, statement: str) -> int:
     """Sends a statement to the passport's registry, and returns the status. Another country's needs the provider's proof."""
 
@@ -116,10 +131,11 @@ def send_statement(provider: str, statement: str) -> int:
     node = registry
     answer = send(node, "application/jwt", statement)
     for _ in range(5):
-        endpoints = answer.json().get("endpoints", []) if answer.status_code == 421 else []
-        allowed = [url for url in endpoints if url.startswith("https://") or registry.startswith("http://")]
-        if not allowed:
+        if answer.status_code != 421:
             break
+        allowed = [url for url in answer.json().get("endpoints", []) if may_follow(url)]
+        if not allowed:
+            sys.exit(f"421: {answer.json()['detail']}. No node of that country was found at a public https address")
         node = allowed[0]
         answer = send(node, "application/jwt", statement)
 

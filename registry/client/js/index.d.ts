@@ -272,7 +272,7 @@ export interface OrganisationQuery {
 }
 
 export class Registry {
-  constructor(address: string | URL, options?: { ahead?: number })
+  constructor(address: string | URL, options?: { ahead?: number; redirect?: 'follow' | 'manual' | 'error' })
   now(): number
   info(options?: RequestOptions): Promise<{
     country: string

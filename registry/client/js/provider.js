@@ -1,5 +1,7 @@
 // Accepts and withdraws strands from a provider's own code (FORMAT.md, "Acceptance"). index.js does not export this
 // module, because wallets would then have to load it.
+import dns from 'node:dns/promises'
+import { isPublic } from './company/addresses.js'
 import * as client from './index.js'
 
 /** @import { Key, Registry, RegistryError, RequestOptions, Submitted } from './index.js' */
@@ -28,6 +30,19 @@ const kindOf = (error) => (error instanceof client.RegistryError ? error.kind : 
 /** @param {string} url */
 const isLocal = (url) => ['localhost', '127.0.0.1', '[::1]'].includes(new URL(url).hostname)
 
+/**
+ * Whether a URL that a registry has chosen is https, and outside the provider's network. If a second DNS response names
+ * another host, that host lacks the certificate.
+ * @param {string} url
+ */
+async function isPublicHttps(url) {
+  const { protocol, hostname = '' } = URL.parse(url) ?? {}
+  if (protocol !== 'https:') return false
+
+  const found = await dns.lookup(hostname.replace(/^\[|\]$/g, ''), { all: true }).catch(() => [])
+  return found.length > 0 && found.every(({ address }) => isPublic(address))
+}
+
 /** A vault provider. Calls for one passport take effect in the order in which they were made. */
 export class Provider {
   #id
@@ -47,7 +62,7 @@ export class Provider {
    * @param {string | URL} options.registry the URL of a node, in the provider's country or in a customer's
    * @param {string} [options.keyId] the key's ID in the provider's record. By default it is looked up
    * @param {(country: string) => Registry} [options.registries] gives another country's registry. By default, the URLs
-   *   in a 421 response are used. They must be https, unless `registry` is on this machine
+   *   in a 421 response are used. They must be https at public addresses, unless `registry` is on this machine
    */
   constructor({ id, key, registry, keyId, registries }) {
     this.#id = id
@@ -206,18 +221,24 @@ export class Provider {
         return await atFirstAvailable(nodes, task)
       } catch (error) {
         if (kindOf(error) !== 'misdirected' || hops === maxHops) throw error
-        nodes = this.#nodesIn(/** @type {RegistryError} */ (error))
-        if (nodes.length === 0) throw error
+        nodes = await this.#nodesIn(/** @type {RegistryError} */ (error))
       }
     }
   }
 
   /** @param {Error & { country?: string, endpoints?: string[] }} referral */
-  #nodesIn({ country, endpoints = [] }) {
+  async #nodesIn(referral) {
+    const { country, endpoints = [] } = referral
     if (this.#registries && country) return [this.#registries(country)]
 
-    const allowed = endpoints.filter((url) => url.startsWith('https://') || isLocal(this.#address))
-    return allowed.slice(0, maxNodes).map((url) => new client.Registry(url))
+    const urls = endpoints.slice(0, maxNodes)
+    const allowed = await Promise.all(urls.map((url) => isLocal(this.#address) || isPublicHttps(url)))
+    if (allowed.includes(true)) {
+      return urls.filter((_, i) => allowed[i]).map((url) => new client.Registry(url, { redirect: 'manual' }))
+    }
+
+    referral.message += '. No node of that country was found at a public https address: name one with `registries`'
+    throw referral
   }
 }
 

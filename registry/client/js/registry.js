@@ -38,11 +38,13 @@ export class RegistryError extends Error {
  */
 export class Registry {
   #base
+  #redirect
   #written // the Dcann-Index of the last write
   #ahead // how far the registry's clock is ahead of this one, in ms
 
-  /** ahead stands in until the registry has told its time. */
-  constructor(address, { ahead = 0 } = {}) {
+  /** ahead stands in until the registry has told its time. redirect is as for fetch. */
+  constructor(address, { ahead = 0, redirect = 'follow' } = {}) {
+    this.#redirect = redirect
     this.#base = String(address).replace(/\/+$/, '')
     this.#ahead = ahead
   }
@@ -67,7 +69,7 @@ export class Registry {
     const url = new URL(this.#base + path)
     for (const [name, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.set(name, value)
-    const response = await fetch(url, { ...init, signal, headers: { accept, ...init.headers } })
+    const response = await fetch(url, { redirect: this.#redirect, ...init, signal, headers: { accept, ...init.headers } })
     const type = (response.headers.get('content-type') ?? '').split(';')[0].trim().toLowerCase()
     const expected = (response.ok && type === accept) || type === 'application/did-resolution'
     if (expected && !member) return response

@@ -1,6 +1,7 @@
 // Tests a provider's keys and statements, with a scripted registry. The suite recipes runs Provider against real ones.
 import assert from 'node:assert/strict'
 import { createPublicKey, generateKeyPairSync } from 'node:crypto'
+import dns from 'node:dns/promises'
 import { test } from 'node:test'
 import { acceptance, generateKey, importKey, Registry } from '../index.js'
 import { Provider } from '../provider.js'
@@ -93,8 +94,27 @@ test('a repeat is still noticed after a refusal or a failed lookup', async (t) =
   assert.deepEqual(timesOf(requests), [0, 0, 0, 1])
 })
 
-test('Provider follows a referral only to https, and tries the next node', async (t) => {
-  const endpoints = ['http://plain.example', 'https://down.example', 'https://up.example']
+function mockDNS(t) {
+  const addressOf = (host) => (host.endsWith('.example') ? '192.0.3.1' : host)
+  t.mock.method(dns, 'lookup', async (host) => [{ address: host === 'inside.example' ? '127.0.0.1' : addressOf(host) }])
+}
+
+test('Provider says how to reach a country without a public node, and follows no redirect abroad', async (t) => {
+  mockDNS(t)
+  const referral = (url) => problem(421, 'misdirected', { country: 'xy', endpoints: [url] })
+  const requests = script(t, referral('https://inside.example'), referral('https://up.example'), stored(201))
+  const own = new Provider({ id: provider, key, keyId: 'sign-1', registry: 'https://own.example' })
+
+  await assert.rejects(own.withdraw(passport, { digest: 'inside' }), { kind: 'misdirected', message: /`registries`/ })
+  assert.equal(requests.length, 1)
+  await own.withdraw(passport, { digest: 'inside' })
+  assert.equal(fetch.mock.calls.at(-1).arguments[1].redirect, 'manual')
+})
+
+test('Provider follows a referral only to public https, and tries the next node', async (t) => {
+  const inside = ['https://127.0.0.1', 'https://[::1]', 'https://inside.example', 'no URL']
+  const endpoints = ['http://plain.example', ...inside, 'https://down.example', 'https://up.example']
+  mockDNS(t)
   const referral = () => problem(421, 'misdirected', { country: 'xy', endpoints })
   const requests = script(t, referral(), problem(503, 'unavailable'), stored(201), referral(), stored(201))
   const options = { id: provider, key, keyId: 'sign-1', registry: 'https://own.example' }
