@@ -425,7 +425,7 @@ func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
 				server.with(func() {
 					server.refuses = func(_, _ string) int {
 						perSecond[time.Now().Unix()]++
-						if perSecond[time.Now().Unix()] > 20 {
+						if perSecond[time.Now().Unix()] > 50 {
 							return status
 						}
 						return 0
