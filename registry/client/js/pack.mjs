@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { copyFileSync, existsSync, readdirSync, rmSync } from 'node:fs'
 
 const compiler = 'node_modules/typescript/bin/tsc'
-const entries = ['index.d.ts', 'provider.js', 'resolver.js', 'signed-records.js', 'company/index.js']
+const entries = ['index.d.ts', 'provider/index.js', 'resolver.js', 'signed-records.js', 'company/index.js']
 
 // These modules have no JSDoc types. index.d.ts declares their exports by hand.
 const declaredByHand = ['bytes', 'history', 'jws', 'keys', 'registry', 'sign', 'strands']
@@ -20,7 +20,7 @@ function add() {
 }
 
 function remove() {
-  const dirs = ['.', 'company', 'lib']
+  const dirs = ['.', 'company', 'provider', 'lib']
   const files = dirs.flatMap((dir) => readdirSync(dir).map((name) => `${dir}/${name}`))
   const generated = files.filter((name) => name.endsWith('.d.ts') && name !== './index.d.ts')
   for (const name of [...generated, 'LICENSE']) rmSync(name, { force: true })

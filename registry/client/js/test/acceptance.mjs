@@ -4,7 +4,7 @@ import { createPublicKey, generateKeyPairSync } from 'node:crypto'
 import dns from 'node:dns/promises'
 import { test } from 'node:test'
 import { acceptance, generateKey, importKey, Registry } from '../index.js'
-import { Provider } from '../provider.js'
+import { Provider } from '../provider/index.js'
 
 const key = await generateKey()
 const provider = 'did:dcann:xz:provider'

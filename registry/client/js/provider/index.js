@@ -1,10 +1,10 @@
-// Accepts and withdraws strands from a provider's own code (FORMAT.md, "Acceptance"). index.js does not export this
-// module, because wallets would then have to load it.
+// Accepts and withdraws strands from a provider's own code (FORMAT.md, "Acceptance"). It needs Node.js, so the
+// package's main module does not export it.
 import dns from 'node:dns/promises'
-import { isPublic } from './company/addresses.js'
-import * as client from './index.js'
+import { isPublic } from '../company/addresses.js'
+import * as client from '../index.js'
 
-/** @import { Key, Registry, RegistryError, RequestOptions, Submitted } from './index.js' */
+/** @import { Key, Registry, RegistryError, RequestOptions, Submitted } from '../index.js' */
 
 /**
  * @typedef {object} WhichStrand names a strand in one of three ways
@@ -13,7 +13,7 @@ import * as client from './index.js'
  * @property {string} [digest]
  */
 
-/** @typedef {{ digest: string, strand?: import('./index.js').Strand }} FoundStrand */
+/** @typedef {{ digest: string, strand?: import('../index.js').Strand }} FoundStrand */
 
 const maxHops = 5
 const maxNodes = 16
@@ -21,7 +21,7 @@ const maxNodes = 16
 // For how long statements share the provider's proof, in ms. A registry takes one that is up to five minutes old.
 const bundleLife = 30_000
 
-/** @type {import('./index.js').ReadOptions} */
+/** @type {import('../index.js').ReadOptions} */
 const linearizable = { consistency: 'linearizable' }
 
 /** @param {unknown} error */
