@@ -91,7 +91,7 @@ slow_under_race=(
   TestUnseal
 )
 
-# The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann/internal/root,
+# The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann/clitest,
 # whose tests run all commands.
 short_race() {
   local packages slow shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'

@@ -190,25 +190,3 @@ func (p *pkg) add(file string) error {
 	}
 	return nil
 }
-
-// TestBackupsKnowNoCommandLine keeps the rules of backups testable without a command. Indirect imports count too.
-func TestBackupsKnowNoCommandLine(t *testing.T) {
-	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
-	names := slices.Sorted(maps.Keys(packages))
-	reached := slices.DeleteFunc(names, func(name string) bool { return !below(name, "internal/backups") })
-	if len(reached) == 0 {
-		t.Fatal("there is no package internal/backups")
-	}
-
-	for i := 0; i < len(reached); i++ {
-		for _, imported := range packages[reached[i]].imports {
-			switch {
-			case below(imported, "cmd/dcann/internal/program") || below(imported, "github.com/spf13"):
-				t.Errorf("internal/backups depends on %s through %s: pass it an option instead", imported, reached[i])
-			case packages[imported] != nil && !slices.Contains(reached, imported):
-				reached = append(reached, imported)
-			}
-		}
-	}
-}

@@ -83,14 +83,43 @@ func TestImportsFollowLayers(t *testing.T) {
 			if below(name, "cmd/dcann/internal/cli") && strings.HasSuffix(imported, "cmd") {
 				t.Errorf("%s imports %s: what commands share must not know a command", name, imported)
 			}
-			if imported == "github.com/spf13/cobra" && own.depth > 0 {
-				t.Errorf("%s imports cobra: only the commands in cmd may", name)
-			}
 		}
 	}
 
 	for path := range unused {
 		t.Errorf("the picture in ARCHITECTURE.md has %s, which contains no package", path)
+	}
+}
+
+// TestOnlyCommandsParseFlags keeps each subsystem testable without a command line.
+func TestOnlyCommandsParseFlags(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	parsesFlags := func(name string) bool { return below(name, "github.com/spf13") }
+	if packages.chainTo("cmd/dcann", parsesFlags, map[string]bool{}) == nil {
+		t.Fatal("the program imports neither cobra nor pflag, so this test would find nothing")
+	}
+
+	for name, p := range readPackages(t, e2e.Root(), func(string) bool { return true }) {
+		if i := slices.IndexFunc(p.imports, parsesFlags); i >= 0 && !below(name, "cmd") {
+			t.Errorf("%s or its tests import %s: only cmd may, so pass the value in an Env", name, p.imports[i])
+		}
+	}
+}
+
+// TestResolverImportsNoNode keeps a node's database and Raft out of the resolver. Indirect imports count too.
+func TestResolverImportsNoNode(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	if packages["resolver/server"] == nil {
+		t.Fatal("there is no package resolver/server")
+	}
+
+	isNode := func(name string) bool { return below(name, "node") }
+	for name := range packages {
+		if chain := packages.chainTo(name, isNode, map[string]bool{}); chain != nil && below(name, "resolver") {
+			t.Errorf("the resolver depends on a node (%s): move what they share to internal/lookup", strings.Join(chain, " -> "))
+		}
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package gatetest sets the scene for tests of gates and their clients: a registry with real proofs, passports,
 // companies, and real gates, on loopback or in memory. Its clock can be put forward, and its registry can fail or
-// lie, which no node can be made to do. The tests of cmd/dcann/internal/root use real nodes instead.
+// lie, which no node can be made to do. The tests of cmd/dcann/clitest use real nodes instead.
 package gatetest
 
 import (

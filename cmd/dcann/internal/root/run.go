@@ -12,17 +12,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in
-// place of Main.
-func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env []string) int {
-	return runWithClock(ctx, time.Now, args, stdin, stdout, stderr, env)
-}
-
-// runWithClock is run on a machine whose clock is now.
-func runWithClock(ctx context.Context, now func() time.Time, args []string, stdin io.Reader, stdout, stderr io.Writer,
+// Run executes one command line on a machine whose clock is now, and returns its exit code. env has the form of os.Environ.
+// Tests call Run in place of Main.
+func Run(ctx context.Context, now func() time.Time, args []string, stdin io.Reader, stdout, stderr io.Writer,
 	env []string) int {
 	s := &program.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: now,
-		Version: buildVersion()}
+		Version: Version()}
 	for _, entry := range env {
 		if name, value, ok := strings.Cut(entry, "="); ok {
 			s.Env[name] = value

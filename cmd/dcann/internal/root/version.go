@@ -18,9 +18,9 @@ const release = "0.21.0"
 // version is what the packager of a release has set, or empty.
 var version string
 
-// buildVersion returns the version of this binary: what the packager set, or else the module version or
+// Version returns the version of this binary: what the packager set, or else the module version or
 // commit that the Go toolchain recorded.
-func buildVersion() string {
+func Version() string {
 	if version != "" {
 		return version
 	}
@@ -82,6 +82,6 @@ func showVersion(s *program.Session) error {
 		Version string `json:"version"`
 		Release string `json:"release"`
 		Go      string `json:"go"`
-	}{buildVersion(), release, runtime.Version()}
+	}{Version(), release, runtime.Version()}
 	return s.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (release %s, %s)\n", v.Version, v.Release, v.Go) })
 }

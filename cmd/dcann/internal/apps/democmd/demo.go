@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // NewCommand returns dcann demo.
@@ -70,10 +71,18 @@ No data leaves this machine, and nothing is kept without --data.`,
 		}
 
 		return demo.Run(c.Context(), demo.Env{Dcann: dcann, Stdout: s.Stdout, Say: s.Say, Now: s.Now,
-			Variables: serverVariables(s), ReadNode: nodeconfig.ReadConfig, ReadKey: s.Keyring().ReadKey}, o)
+			Variables: serverVariables(s), ReadNode: nodeconfig.ReadConfig, ReadKey: readKey(s)}, o)
 	}
 	c.AddCommand(newLoginCommand(s))
 	return c
+}
+
+// readKey returns a function that finds a key as a command does.
+func readKey(s *program.Session) func(string) (jws.PrivateKey, error) {
+	return func(name string) (jws.PrivateKey, error) {
+		signer, err := s.Keyring().Key(name)
+		return signer.PrivateKey, err
+	}
 }
 
 // serverVariables returns the environment of the demo's servers. The settings of this process are not meant for them.

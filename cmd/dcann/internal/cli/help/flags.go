@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann/internal/root derives
+// flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann/clitest derives
 // it from the call graph.
 //
 //go:embed flags.txt

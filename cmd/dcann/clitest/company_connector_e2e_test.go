@@ -1,0 +1,65 @@
+//go:build e2e && linux
+
+package clitest
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// TestConnectorMovesToPostgres restores the backup of one connector into a database, and runs two connectors on that.
+func TestConnectorMovesToPostgres(t *testing.T) {
+	t.Parallel()
+	database := storagetest.Postgres(t)(t)
+	f := newServerFixture(t)
+	f.mustRun("connector", "init", "--dir", f.file("c"), "--trust", f.file("trust.txt"), "--name", "Shop",
+		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
+	config := " --config " + f.file("c/connector.yaml") + " "
+
+	// start runs a new connector, and returns the public keys of its ID tokens.
+	start := func(name, flags string) (keys string, stop func()) {
+		address := testkit.Address(t)
+		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
+			" --data "+f.file(name))...)
+		stop = func() { connector.Stop(os.Kill) }
+		testkit.Until(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
+
+		answer, err := http.Get("http://" + address + "/keys")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		body, _ := io.ReadAll(answer.Body)
+		return string(body), stop
+	}
+
+	// The first connector, "own", uses its default local store.
+	keys, stop := start("own", "")
+	backup := func(name string) {
+		expectOutput(t, nil, "connector backup"+config+"--data "+f.file(name)+" --to "+f.file(name+".backup"), program.ExitOK, "verified")
+	}
+
+	backup("own")
+	stop()
+
+	// A restore needs a data directory without a local store, and an unused database.
+	restore := "connector restore" + config + f.file("own.backup") + " --store " + database + " --data "
+	expectOutput(t, nil, restore+f.file("own"), program.ExitUsage, "connector.db exists")
+	expectOutput(t, nil, restore+f.file("a"), program.ExitOK, "restored the backup")
+	expectOutput(t, nil, restore+f.file("a"), program.ExitRefused, "this store has been used")
+
+	// Both connectors on the shared database must have the keys from the backup.
+	for _, name := range []string{"a", "b"} {
+		if got, _ := start(name, "--store "+database); got != keys {
+			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)
+		}
+	}
+	backup("b")
+}

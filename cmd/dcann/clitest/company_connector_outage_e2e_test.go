@@ -1,0 +1,29 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// This test is in the second tier because a virtual hour of three servers takes over ten seconds.
+func TestConnectorReadsForAnHourWithoutItsRegistry(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newOutageFixture(t)
+		f.down.Store(true)
+		time.Sleep(55 * time.Minute)
+		f.check(f.read())
+
+		time.Sleep(11 * time.Minute) // the last token has expired too
+		if err := f.read(); err == nil || !strings.Contains(err.Error(), "country-unreachable") {
+			t.Errorf("a read after more than an hour: got %v, want country-unreachable", err)
+		}
+
+		f.down.Store(false)
+		time.Sleep(time.Minute)
+		f.check(f.read())
+		f.signIn(f.customer, "openid")
+	})
+}

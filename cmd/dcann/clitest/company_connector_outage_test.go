@@ -1,0 +1,36 @@
+package clitest
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+// startLogin returns the status of the connector's login page, and where it sends the browser instead.
+func (c *runningConnector) startLogin() (status int, location string) {
+	query := url.Values{"client_id": {"app"}, "redirect_uri": {connectorCallback}, "response_type": {"code"},
+		"scope": {"openid"}, "state": {"state"}, "nonce": {"nonce"}}
+	browser := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	page := rogue.Must(browser.Get(c.issuer + "/authorize?" + query.Encode()))
+	defer page.Body.Close()
+	_, _ = io.Copy(io.Discard, page.Body)
+	return page.StatusCode, page.Header.Get("Location")
+}
+
+func TestConnectorReadsButSignsNobodyInWithoutItsRegistry(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newOutageFixture(t)
+		f.down.Store(true)
+		time.Sleep(6 * time.Minute) // longer than a token lasts, and than a proof counts as recent
+
+		f.check(f.read())
+		if status, location := f.startLogin(); !strings.Contains(location, "error=temporarily_unavailable") {
+			t.Errorf("a login during the outage: got %d %s, want the error temporarily_unavailable", status, location)
+		}
+	})
+}

@@ -1,0 +1,123 @@
+package clitest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/root"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+)
+
+// run executes one command line on the real clock, and returns its exit code.
+func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env []string) int {
+	return root.Run(ctx, time.Now, args, stdin, stdout, stderr, env)
+}
+
+// runAt runs a command with a new wallet, at a registry of the test. Without an address, the registry refuses everything.
+func runAt(t *testing.T, address string, args ...string) commandResult {
+	if address == "" {
+		refusing := httptest.NewServer(http.NotFoundHandler())
+		defer refusing.Close()
+		address = refusing.URL
+	}
+	if isVirtual() {
+		time.Sleep(10 * time.Millisecond) // a command takes some time
+	}
+
+	var stdout, stderr strings.Builder
+	env := []string{"DCANN_REGISTRY=" + address, "DCANN_WALLET=" + filepath.Join(t.TempDir(), "wallet")}
+	code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)
+	return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
+}
+
+var unregisteredID = string(registry.NewID("xz", registry.OpIDOf([32]byte{})))
+
+// fullDiskWriter is a writer without space left.
+type fullDiskWriter struct{}
+
+func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
+
+// runAgainstAdmin runs one command against a handler that stands in for the operator's address of a node.
+func runAgainstAdmin(t *testing.T, handler http.Handler, args ...string) (code int, stdout, stderr string) {
+	t.Helper()
+	server := newServer(handler)
+	t.Cleanup(server.Close)
+	var out, output bytes.Buffer
+	args = append(args, "--admin", strings.TrimPrefix(server.URL, "http://"))
+	code = run(t.Context(), args, strings.NewReader(""), &out, &output, nil)
+	return code, out.String(), output.String()
+}
+
+// resultOf runs a command line, as words splits it.
+func (p *person) resultOf(format string, args ...any) commandResult {
+	code, stdout, stderr := p.run(p.t.Context(), p.words(format, args...)...)
+	return commandResult{p.t, code, stdout, stderr}
+}
+
+// nodeFlagsFor returns the flags of cluster init for the nodes with these one-digit numbers.
+func nodeFlagsFor(flag, numbers string) (flags string) {
+	for _, n := range numbers {
+		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))
+	}
+	return flags
+}
+
+// words splits a command line at spaces. ./ stands for the person's directory.
+func (p *person) words(format string, args ...any) []string {
+	words := strings.Fields(fmt.Sprintf(format, args...))
+	for i, word := range words {
+		words[i] = strings.ReplaceAll(word, "./", p.dir+"/")
+	}
+	return words
+}
+
+// runLine runs a command line that must succeed, and returns its stdout.
+func (p *person) runLine(format string, args ...any) string {
+	p.t.Helper()
+	return p.mustRun(p.words(format, args...)...)
+}
+
+// tryLine runs a command line, and returns its messages as an error if it fails.
+func (p *person) tryLine(format string, args ...any) error {
+	if code, _, stderr := p.run(p.t.Context(), p.words(format, args...)...); code != program.ExitOK {
+		return errors.New(stderr)
+	}
+	return nil
+}
+
+// serveLine starts a server, and waits until it is ready. restart stops it, and starts it again.
+func (p *person) serveLine(format string, args ...any) (restart func()) {
+	var server backgroundCommand
+	start := func() {
+		ready := p.t.TempDir() + "/ready"
+		server = startCommand(p.t, nil, append(p.words(format, args...), "--ready-file", ready)...)
+		testkit.Until(p.t, func() error { return readJSON(ready, new(any)) })
+	}
+
+	start()
+	return func() {
+		server.Stop(os.Interrupt)
+		start()
+	}
+}
+
+// withFlag sets a flag of a command line.
+func withFlag(args []string, flag, value string) []string {
+	if at := slices.Index(args, flag); at >= 0 {
+		return slices.Replace(slices.Clone(args), at+1, at+2, value)
+	}
+	return append(slices.Clip(args), flag, value)
+}

@@ -1,0 +1,96 @@
+package clitest
+
+import (
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// An interceptor handles a request in place of a server. It may pass the request on to backend.
+type interceptor = func(w http.ResponseWriter, r *http.Request, backend http.Handler)
+
+// badGateway answers like a proxy whose server is down.
+func badGateway(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+	w.WriteHeader(http.StatusBadGateway)
+}
+
+// badGatewayAt answers 502 to requests with this method whose path begins with route.
+func badGatewayAt(method, route string) interceptor {
+	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		if r.Method == method && strings.HasPrefix(r.URL.Path, "/"+route) {
+			badGateway(w, r, backend)
+			return
+		}
+		backend.ServeHTTP(w, r)
+	}
+}
+
+// dropRequest loses a write before it reaches the registry.
+func dropRequest(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
+
+// dropResponse lets a write reach the registry, but loses the answer.
+func dropResponse(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+	if strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // a read
+		backend.ServeHTTP(w, r)
+		return
+	}
+	backend.ServeHTTP(httptest.NewRecorder(), r)
+	panic(http.ErrAbortHandler)
+}
+
+// dropEachResponseOnce lets every request that changes something take effect, and loses its first answer.
+func dropEachResponseOnce() interceptor {
+	var seen sync.Map
+	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
+			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
+
+		// Two requests to the same path count as different steps if only one has a large body.
+		step := r.Method + r.URL.Path
+		if r.ContentLength > 100 {
+			step += " with a disclosure"
+		}
+
+		if _, again := seen.LoadOrStore(step, true); again || reads {
+			backend.ServeHTTP(w, r)
+			return
+		}
+		backend.ServeHTTP(httptest.NewRecorder(), r)
+		w.WriteHeader(http.StatusBadGateway)
+	}
+}
+
+// rewriteResponses changes the answers of a gate for one route.
+func rewriteResponses(route string, change func(string) string) interceptor {
+	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		if r.URL.Path != "/"+route {
+			backend.ServeHTTP(w, r)
+			return
+		}
+		answer := httptest.NewRecorder()
+		backend.ServeHTTP(answer, r)
+		sendWithBody(w, answer, []byte(change(answer.Body.String())))
+	}
+}
+
+// sendWithBody sends a recorded answer with another body.
+func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body []byte) {
+	maps.Copy(w.Header(), answer.Header())
+	w.Header().Del("Content-Length")
+	w.WriteHeader(answer.Code)
+	_, _ = w.Write(body)
+}
+
+// isDisclosure recognises the request that shows a strand's disclosure to a gate. The tests' uploads are smaller.
+func isDisclosure(r *http.Request) bool {
+	return r.Method == http.MethodPut && r.ContentLength > 250
+}
+
+func isDeposit(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, vault.PathGrants) }
+
+func isDelete(r *http.Request) bool { return r.Method == http.MethodDelete }

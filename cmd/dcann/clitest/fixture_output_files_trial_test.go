@@ -1,0 +1,229 @@
+package clitest
+
+import (
+	"archive/zip"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/holder/sheet"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+)
+
+var (
+	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
+	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
+	sideFile   = regexp.MustCompile(`\.(lock|partial|resume|progress|unanswered)$`) // lets the next run go on
+)
+
+// tree has the content of each file below $dir, by its path.
+type tree map[string]string
+
+func (f *writerFixture) readTree() tree {
+	files := tree{}
+	f.check(filepath.WalkDir(f.vars["dir"], func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		files[path] = string(content)
+		return err
+	}))
+	return files
+}
+
+func (f *writerFixture) writeTree(files tree) {
+	f.check(os.RemoveAll(f.vars["dir"]))
+	f.check(os.Mkdir(f.vars["dir"], 0o700))
+	for path, content := range files {
+		f.check(os.MkdirAll(filepath.Dir(path), 0o700))
+		f.check(os.WriteFile(path, []byte(content), 0o600))
+	}
+}
+
+// writerTrial is a writer with the files and requests of its run without faults.
+type writerTrial struct {
+	*writerFixture
+	row         writer
+	start, good tree // before and after
+	requests    []string
+}
+
+// newTrial runs a writer without a fault. If it never replaces a file, it then runs over its own result.
+func (f *writerFixture) newTrial(row writer) *writerTrial {
+	tr := &writerTrial{writerFixture: f, row: row}
+	tr.prepare()
+	time.Sleep(time.Second) // so that a file with a time in it changes
+
+	f.proxies[row.server].Clear()
+	shared := filepath.Join(f.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
+	f.check(os.WriteFile(shared, nil, 0o600))
+	code, output := f.try(row.line)
+	if os.Remove(shared) != nil {
+		f.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
+	}
+
+	tr.requests, _ = f.proxies[row.server].Clear()
+	tr.good = f.readTree()
+	wroteNothing := maps.Equal(tr.start, tr.good)
+	askedNothing := row.server != "" && tr.requests == nil
+	if code != program.ExitOK || wroteNothing || askedNothing {
+		f.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, output, row.server)
+		tr.requests = nil
+	}
+	tr.replaceLeaver()
+
+	switch {
+	case row.preserves != nil:
+		other := tree{f.vars["out"]: "her notes\n"}
+		f.writeTree(other)
+		if code, _ := f.try(row.line); code == program.ExitOK || !maps.Equal(f.readTree(), other) {
+			f.t.Errorf("dcann %s does not refuse a file that is not its own", row.line)
+		}
+	case !row.replaces:
+		tr.run("a file in the way", tr.good, func() func() { return func() {} })
+	case row.setup+row.initialContent == "": // each fault meets the result of an earlier run
+		for path, content := range tr.good {
+			tr.start[path] = content
+			if row.exact {
+				tr.start[path] += "of an earlier run\n"
+			}
+		}
+	}
+	return tr
+}
+
+// prepare resets $dir to what the writer starts from.
+func (tr *writerTrial) prepare() {
+	tr.writeTree(nil)
+	if tr.row.initialContent != "" {
+		tr.writeTree(tree{tr.vars["out"]: tr.vars[tr.row.initialContent]})
+	}
+	tr.mustRun(tr.row.setup)
+	tr.start = tr.readTree()
+}
+
+// replaceLeaver resets $leaver, the holder for passport close. If the command has deleted the holder's files, it takes a
+// new one.
+func (tr *writerTrial) replaceLeaver() {
+	if !strings.Contains(tr.row.line, "$leaver") {
+		return
+	}
+	if code, _ := tr.try("vault get --wallet $leaver purchases/2026.json"); code != program.ExitOK {
+		tr.vars["leaver"] = ""
+		tr.prepare()
+	} else {
+		tr.mustRun("strand move --wallet $leaver --cancel purchases") // so that the next run makes the same requests
+	}
+}
+
+// withFault runs the writer while the request with an index meets a fault. It reports whether the writer got that far.
+func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
+	proxy := tr.proxies[tr.row.server]
+	tr.run(fmt.Sprintf("%q at request %d, %s", fault.Name, index, tr.requests[index]), tr.start, func() func() {
+		proxy.Set(faultproxy.Rule{Fault: fault, Skip: index})
+		return func() { _, hit = proxy.Clear() }
+	})
+	return hit
+}
+
+// run runs the writer on the files old, and checks the files that it leaves. begin starts the fault, and end stops it.
+func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
+	tr.writeTree(old)
+	end := begin()
+	code, output := tr.try(tr.row.line)
+	end()
+
+	now := tr.readTree()
+	all := maps.Clone(old)
+	maps.Copy(all, now)
+	maps.Copy(all, tr.good)
+	warned := tr.row.optional && strings.Contains(output, "WARNING")
+	for path := range all {
+		if wrong := tr.problemWith(path, old, now, code == program.ExitOK && !warned); wrong != "" {
+			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, output)
+		}
+	}
+
+	tr.replaceLeaver()
+	return code
+}
+
+// problemWith says what is wrong with a file, or returns "".
+func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) string {
+	was, existed := old[path]
+	content, exists := now[path]
+	_, expected := tr.good[path]
+	_, unfinished := now[path+".progress"]
+
+	switch {
+	case sideFile.MatchString(path):
+		return ""
+	case !exists && (existed || expected && succeeded):
+		return "is missing"
+	case !exists, existed && content == was && !succeeded:
+		return "" // untouched
+	case existed && content != was && !tr.row.replaces:
+		return "is written over"
+	case strings.Contains(path, ".new") || strings.Contains(path, backups.Partial):
+		return "is left behind"
+	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
+		return "has lost what it had"
+	case !expected, tr.row.preserves != nil && !succeeded, unfinished && !existed && !succeeded:
+		return "" // it need not be complete
+	case !tr.isComplete(path, content):
+		return fmt.Sprintf("is not whole: %.80q", content)
+	}
+	return ""
+}
+
+// isComplete compares a file with the one that the writer makes when nothing fails. Keys, signatures and times may differ.
+func (tr *writerTrial) isComplete(path, content string) bool {
+	good := tr.good[path]
+	switch {
+	case tr.row.exact:
+		return content == good
+	case tr.row.check != "":
+		code, _ := tr.try(tr.row.check)
+		return code == program.ExitOK && content != ""
+	case strings.HasPrefix(good, "PK\x03\x04"):
+		return maps.Equal(checksums(content), checksums(good))
+	case strings.HasPrefix(good, "dcann-recovery-"):
+		return isWholeSheet(content)
+	}
+	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.Page)
+}
+
+// isWholeSheet draws a recovery sheet again from its words. Its length says little: the random words decide the QR code's size.
+func isWholeSheet(content string) bool {
+	parsed, err := sheet.Parse([]byte(content))
+	if err != nil {
+		return false
+	}
+
+	text, err := parsed.Text("")
+	_, wordsAndCode, _ := strings.Cut(text, "\n\n")
+	return err == nil && strings.HasSuffix(content, wordsAndCode)
+}
+
+// checksums returns the CRC of each entry of a vault export, except its index.
+func checksums(content string) map[string]uint32 {
+	archive, err := zip.NewReader(strings.NewReader(content), int64(len(content)))
+	if err != nil {
+		return nil
+	}
+	sums := map[string]uint32{}
+	for _, e := range archive.File {
+		sums[e.Name] = e.CRC32
+	}
+	delete(sums, "dcann.copy/index.json")
+	return sums
+}

@@ -1,0 +1,46 @@
+package clitest
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// These two actions (see program_proxy_faults_test.go) take effect at the registry, so they must succeed despite any fault at a
+// gate. Their output must then warn of what the gate has not confirmed.
+
+// removeStrandAction must remove the strand and end its grant, at the latest with the next command.
+func removeStrandAction(f *proxyFixture) action {
+	c := f.newCustomer()
+	name, _ := c.grantToShop()
+
+	a := c.action("strand", "remove", "--yes", "--id", "purchases").verifiedByOutput(func(_, stderr string) bool {
+		if strings.Contains(stderr, name+" to Corner Shop may still be in force") {
+			c.mustRun("grant", "list") // finishes the revocation
+		}
+		return c.hasEnded(name)() && !strings.Contains(c.mustRun("strand", "list", c.id), "purchases")
+	})
+	a.needsNoGate = true
+	return a
+}
+
+// recoverWalletAction must list the holder's grant on the new device, and lock the old device's key out of the gate.
+func recoverWalletAction(f *proxyFixture) action {
+	c := f.newCustomer()
+	device := newPerson(f.t, f.address)
+	name, _ := c.grantToShop()
+
+	a := device.action("wallet", "recover", "--yes", "--undo", "none", "-o", "json", c.file("sheet")).
+		verifiedByOutput(func(stdout, stderr string) bool {
+			warned := strings.Contains(stderr, f.first.url) && strings.Contains(stderr, "may accept the removed keys")
+			if warned && strings.Contains(stdout, `"incomplete": true`) {
+				stdout = device.mustRun("grant", "list", "-o", "json")
+			}
+
+			_, err := c.sessionAt(f.first).Token(f.t.Context()) // with the removed key
+			return strings.Contains(stdout, name) && (vault.Refused(err) || errors.Is(err, vault.Unauthorised))
+		})
+	a.needsNoGate = true
+	return a
+}

@@ -1,0 +1,235 @@
+package clitest
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"filippo.io/age"
+	"github.com/coreos/go-oidc/v3/oidc"
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/apps/connector/webhooks"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file has the rows of program_secrets_test.go for gates and connectors.
+
+// getWithToken returns an error unless the answer has the status 200.
+func getWithToken(address, token string) error {
+	r := rogue.Must(http.NewRequest(http.MethodGet, address, nil))
+	r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(token))
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+
+	body, err := io.ReadAll(answer.Body)
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("%d %s", answer.StatusCode, body)
+	}
+	return err
+}
+
+func leakTokenSecret(t *testing.T) leak {
+	f := newGateFixture(t, "")
+	f.start()
+	alice := f.onboardAlice("")
+	token := rogue.Must(alice.Token(t.Context())).AccessToken
+
+	return leak{
+		useOld:  func() error { return getWithToken(f.ready.Load().HTTP+"/v/"+f.path+"/a.txt", token) },
+		remedy:  func() { f.expectGate(program.ExitOK, "replaced", "rotate-secret") },
+		refusal: "401.*has replaced its secret",
+		useNew: func() error {
+			_, err := alice.readFile(alice.Session, "a.txt") // her session still has the old token
+			return err
+		},
+	}
+}
+
+func leakBackupKey(t *testing.T) leak {
+	f := newGateFixture(t, "")
+	f.start()
+
+	backUpTo := func(keyFile string) {
+		//lint:ignore SA1019 X25519 keys are supported
+		key := rogue.Must(age.GenerateX25519Identity())
+		f.writeFile(keyFile, key.String()+"\n")
+		f.expectGate(program.ExitOK, "", "backup", "--to", f.file("backup.age"), "--recipient", key.Recipient().String())
+	}
+	backUpTo("old.txt")
+
+	return leak{
+		useOld: func() error { return f.tryLine("backup show --identity ./old.txt ./backup.age") },
+		remedy: func() {
+			f.check(os.Remove(f.file("backup.age")))
+			backUpTo("new.txt")
+		},
+		refusal: "does not open this backup",
+		useNew:  func() error { return f.tryLine("backup show --identity ./new.txt ./backup.age") },
+	}
+}
+
+// runningConnector is dcann connector with the settings of connector init, in the directory c of the deployment's orgAdmin.
+type runningConnector struct {
+	*deployment
+	issuer, api, admin string
+	restart            func()
+	deliveries         chan delivery
+}
+
+// delivery is a webhook as the application receives it.
+type delivery struct {
+	header http.Header
+	body   []byte
+}
+
+const connectorCallback = "http://localhost:3000/callback"
+
+func startConnector(t *testing.T) *runningConnector { return newDeployment(t).startConnector("") }
+
+// startConnector gives the flags to connector init.
+func (d *deployment) startConnector(flags string) *runningConnector {
+	t := d.t
+	short := testkit.SocketDir(t)
+
+	address := freeAddress(t)
+	c := &runningConnector{deployment: d, api: freeAddress(t), deliveries: make(chan delivery, 10),
+		issuer: "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1), admin: "unix:" + short + "/s"}
+	application := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the signature does not fit a part
+		c.deliveries <- delivery{r.Header, body}
+	}))
+	t.Cleanup(application.Close)
+
+	p := c.orgAdmin
+	p.writeFile("trust.txt", p.runLine("trust")+"\n")
+	p.runLine("connector init --dir ./c --trust ./trust.txt --name Tea --url %s --redirect-uri %s --webhook %s "+flags,
+		c.issuer, connectorCallback, application.URL)
+	id := regexp.MustCompile(`did:\S+`).FindString(textOf(p.file("c/connector.yaml")))
+	c.setStatus(registry.ID(id), "active")
+
+	c.restart = p.serveLine("connector --config ./c/connector.yaml --http %s --api %s --admin %s", address, c.api, c.admin)
+	return c
+}
+
+func (c *runningConnector) secret(file string) string {
+	return strings.TrimSpace(textOf(c.orgAdmin.file("c/" + file)))
+}
+
+func (c *runningConnector) changeSecret(file, secret string) {
+	c.orgAdmin.writeFile("c/"+file, secret+"\n")
+	c.restart()
+}
+
+// signInNewCustomer takes a new passport through a login, and returns its ID token.
+func (c *runningConnector) signInNewCustomer() (customer *person, id, idToken string) {
+	customer = newPerson(c.t, c.address)
+	id = customer.runLine("wallet init --sheet ./sheet")
+	return customer, id, c.signIn(customer, "openid")
+}
+
+// signIn takes a customer through a login, and returns her ID token.
+func (c *runningConnector) signIn(customer *person, scopes ...string) string {
+	application := oauth2.Config{ClientID: "app", ClientSecret: c.secret("app.secret"), RedirectURL: connectorCallback,
+		Scopes: scopes, Endpoint: oauth2.Endpoint{AuthURL: c.issuer + "/authorize", TokenURL: c.issuer + "/token"}}
+	browser := &http.Client{Jar: rogue.Must(cookiejar.New(nil)),
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+
+	page := rogue.Must(browser.Get(application.AuthCodeURL("state", oidc.Nonce("nonce"))))
+	defer page.Body.Close()
+	login := regexp.MustCompile(`name="login" value="([^"]*)"`).FindSubmatch(rogue.Must(io.ReadAll(page.Body)))
+	if login == nil {
+		c.t.Fatalf("expected the login page, got %s %s", page.Status, page.Header.Get("Location"))
+	}
+
+	choice := url.Values{"login": {string(login[1])}, "wallet": {"https://wallet.example"}}
+	toWallet := rogue.Must(browser.PostForm(c.issuer+"/wallet", choice))
+	defer toWallet.Body.Close()
+	toApplication := rogue.Must(browser.Get(customer.mustRun("grant", "approve", "--yes", toWallet.Header.Get("Location"))))
+	defer toApplication.Body.Close()
+
+	tokens, err := application.Exchange(c.t.Context(), rogue.Must(toApplication.Location()).Query().Get("code"))
+	c.check(err)
+	return tokens.Extra("id_token").(string)
+}
+
+// verifyIDToken does what an application does after its restart.
+func (c *runningConnector) verifyIDToken(ctx context.Context, token string) error {
+	provider, err := oidc.NewProvider(ctx, c.issuer)
+	c.check(err)
+	_, err = provider.Verifier(&oidc.Config{ClientID: "app"}).Verify(ctx, token)
+	return err
+}
+
+func leakLoginKeys(t *testing.T) leak {
+	c := startConnector(t)
+	_, _, oldToken := c.signInNewCustomer()
+
+	return leak{
+		useOld:  func() error { return c.verifyIDToken(t.Context(), oldToken) },
+		remedy:  func() { c.orgAdmin.runLine("connector rotate-keys --admin %s", c.admin) },
+		refusal: "failed to verify id token signature",
+		useNew: func() error {
+			_, _, token := c.signInNewCustomer()
+			return c.verifyIDToken(t.Context(), token)
+		},
+	}
+}
+
+func leakApplicationSecret(t *testing.T) leak {
+	c := startConnector(t)
+	old := c.secret("app.secret")
+	customers := "http://" + c.api + "/v1/customers"
+
+	return leak{
+		useOld:  func() error { return getWithToken(customers, old) },
+		remedy:  func() { c.changeSecret("app.secret", rand.Text()) },
+		refusal: "401.*wrong-secret",
+		useNew:  func() error { return getWithToken(customers, c.secret("app.secret")) },
+	}
+}
+
+func leakWebhookSecret(t *testing.T) leak {
+	c := startConnector(t)
+
+	// A customer who closes her passport is signed out, which is an event.
+	nextDelivery := func() (d delivery) {
+		customer, id, _ := c.signInNewCustomer()
+		customer.runLine("passport deactivate --yes %s", id)
+		select {
+		case d = <-c.deliveries:
+		case <-time.After(waitTimeout):
+			t.Fatal("no webhook has arrived")
+		}
+		synctest.Wait() // until the connector has noted the delivery
+		return d
+	}
+	verify := func(d delivery) error {
+		return rogue.Must(standardwebhooks.NewWebhook(c.secret("app.webhook-secret"))).Verify(d.body, d.header)
+	}
+	old := nextDelivery()
+
+	return leak{
+		useOld:  func() error { return verify(old) },
+		remedy:  func() { c.changeSecret("app.webhook-secret", webhooks.NewSecret()) },
+		refusal: "no matching signature",
+		useNew:  func() error { return verify(nextDelivery()) },
+	}
+}

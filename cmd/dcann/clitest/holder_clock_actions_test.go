@@ -1,0 +1,24 @@
+package clitest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Each holder's command needs an action (a set-up, a command line and a check of its effect), so that
+// TestEveryHolderCommandWithAWrongClock can run it.
+func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
+	t.Parallel()
+	commands := holderCommands()
+	for _, command := range commands {
+		if len(actionsOf(command)) == 0 && federatedActions[command] == nil {
+			t.Errorf("no test runs dcann %s with a wrong clock: give it an action in fixture_clock_actions_test.go", command)
+		}
+	}
+	for name := range clockActions {
+		if command, _, _ := strings.Cut(name, ","); !slices.Contains(commands, command) {
+			t.Errorf("dcann %s is not found as a holder's command", command)
+		}
+	}
+}

@@ -1,0 +1,95 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// revokingCommands may go to a gate with a proof of any age.
+var revokingCommands = []string{"grant revoke", "grant deny", "strand remove", "compare withdraw"}
+
+// Each holder's command runs with each offset in wrongClocks. The tables of actions supply its set-up and the check of its
+// effect, and tryWithClock has the rules.
+func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
+	for _, command := range holderCommands() {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			if prepare := federatedActions[command]; prepare != nil {
+				countries := newTwoCountries(t)
+				f := &proxyFixture{deployment: countries.deployment}
+				for _, clock := range wrongClocks {
+					f.tryWithClock(command, prepare(countries), clock.offset, clock.words)
+				}
+			}
+
+			inBubble(t, func(t *testing.T) {
+				f := newProxyFixture(t, nil)
+				variants := actionsOf(command)
+				for _, name := range slices.Sorted(maps.Keys(variants)) {
+					for _, clock := range wrongClocks {
+						f.tryWithClock(command, variants[name](f), clock.offset, clock.words)
+					}
+				}
+			})
+		})
+	}
+}
+
+// tryWithClock runs an action with a clock that is off by offset. A small offset must not matter. With a large one, the
+// command may fail with a message that contains words, but must still send its revocations.
+func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
+	trial := actionTrial{action: a}
+
+	// A command without a check of its effect is compared with its output under the right clock.
+	if a.tookEffect == nil {
+		trial.baseline.stdout = a.user.mustRun(a.args...)
+	}
+
+	a.user.clockOffset = offset
+	got := f.try(a, faultproxy.Rule{})
+	a.user.clockOffset = 0
+
+	if command == "sign" { // it has no other clock to compare with
+		words = "this machine's clock says"
+	}
+	worked := got.code == program.ExitOK && trial.done(got)
+
+	// Beyond this offset, a fresh proof seems too old or too new.
+	stale := offset.Abs() > proof.MaxAge
+	revoking := slices.Contains(revokingCommands, command)
+	isRevocation := func(request string) bool { return strings.HasPrefix(request, "DELETE /"+vault.PathGrants) }
+	isOtherWrite := func(request string) bool { return isWrite(request) && !isRevocation(request) }
+
+	// An approval reads the gate's public metadata while it waits for its proofs, so that request can precede their rejection.
+	if command == "grant approve" {
+		got.requests = slices.DeleteFunc(got.requests, func(request string) bool { return request == "GET "+vault.WellKnown })
+	}
+
+	var wrong string
+	switch {
+	case !worked && (!stale || command == "grant revoke"):
+		wrong = "does not work"
+	case !worked && !strings.Contains(got.stderr, words):
+		wrong = "does not name the wrong clock"
+	case strings.Contains(got.stderr, "new trust file"):
+		wrong = "advises another trust file"
+	case !worked && revoking && !slices.ContainsFunc(got.requests, isRevocation):
+		wrong = "revokes nothing"
+	case stale && (!revoking && len(got.requests) > 0 || slices.ContainsFunc(got.requests, isOtherWrite)):
+		wrong = "uses a stale proof"
+	default:
+		return
+	}
+	f.t.Errorf("with a clock that is %v off, dcann %.60s %s: exit code %d\n%q\n%s\n%s", offset, a.args, wrong, got.code,
+		got.requests, got.stdout, got.stderr)
+}

@@ -1,0 +1,319 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Tests of vault export, and of strand move --from-copy, which takes the files from an export when the old vault is down.
+// holder_copy_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
+
+// The laptop transfers a grant from an export, unaware that the phone has revoked it. It must end the successor once the
+// old vault is reachable again.
+func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
+		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+
+		d.oldVault.intercept(badGateway)
+		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
+
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // as advised for a silent vault
+		successor := d.moveAndGetSuccessor(d.laptop, move...)
+		d.expectShopReads(successor, "shoes")
+
+		d.oldVault.intercept(nil) // back to normal service
+		d.laptop.expectExit(program.ExitOK, "so the grant that replaced it ends too", "grant", "list")
+		d.expectShopReads(successor, "revoked")
+	})
+}
+
+// A grant that was transferred from an export can be revoked while the old vault is down, and cannot be transferred again.
+func TestRevokeAfterMoveFromCopy(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		path := d.export()
+		d.oldVault.intercept(badGateway)
+
+		// Only grants that --grant names are transferred.
+		d.laptop.expectExit(program.ExitOK, "0 grants went along", d.moveFromCopyArgs(path)...)
+		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(path, "--grant", "Corner Shop")...)
+
+		d.laptop.expectExit(program.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
+		d.expectShopReads(successor, "revoked")
+		d.laptop.expectExit(program.ExitRefused, "cannot be transferred", d.moveFromCopyArgs(path, "--grant", string(d.grant.name))...)
+
+		d.oldVault.intercept(nil)
+		d.laptop.expectGrants("revoked", "revoked")
+	})
+}
+
+// After a move away and back, only the grant that was transferred and never revoked may be live.
+func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+
+		// The move will not name the first grant. It names the other two, one of which is revoked after the export.
+		unnamed := d.grant
+		kept := d.approve(d.laptop)
+		revoked := d.approve(d.laptop)
+		path := d.export()
+		d.laptop.mustRun("grant", "revoke", string(revoked.name))
+
+		d.oldVault.intercept(badGateway)
+		d.phone.mustRun(d.moveFromCopyArgs(path, "--grant", string(kept.name), "--grant", string(revoked.name))...)
+
+		d.oldVault.intercept(nil)
+		d.laptop.mustRun("strand", "move", "purchases", "--to", d.oldVault.id, "--yes") // it knows nothing of the move from the copy
+		d.expectShopReads(unnamed, "revoked")
+		d.expectShopReads(kept, "shoes")
+
+		// The kept grant was replaced in both moves. The other two grants, and the revoked one's successor, have ended.
+		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
+	})
+}
+
+// The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse its successor.
+func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
+		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+
+		d.oldVault.intercept(badGateway)
+		successor := d.moveAndGetSuccessor(d.laptop, move...)
+
+		d.newVault.intercept(badGateway)
+		d.oldVault.intercept(nil)
+		d.laptop.expectExit(program.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.oldVault.id, "--yes",
+			"--from-copy", d.laptop.file("copy.zip"), "--grant", string(successor.name))
+	})
+}
+
+// The holder removes a strand because its vault is down during a revocation. Restoring it brings back only the files.
+func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.oldVault.intercept(badGateway)
+		d.laptop.expectExit(program.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases")
+
+		d.oldVault.intercept(nil)
+		d.phone.mustRun("vault", "undelete", "purchases")
+		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+		d.expectShopReads(d.grant, "revoked")
+	})
+}
+
+func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		root := d.useBlobDirectory(first)
+		p, _ := d.addHolder(first)
+		large := strings.Repeat("large", 1<<19)
+		p.upload("purchases/1-large", large)
+		p.upload("purchases/deleted", "deleted")
+		p.mustRun("vault", "add", "health", "--class", "Health", "--provider", second.id)
+		p.upload("health/pulse", "60")
+
+		// Make a complete export of three files: 2026.json, 1-large and pulse. The fourth entry of the ZIP file is its index.
+		folder := t.TempDir()
+		path := filepath.Join(folder, "copy.zip")
+		p.mustRun("vault", "export", path)
+		p.mustRun("vault", "rm", "purchases/deleted")
+		p.mustRun("vault", "export", path)
+
+		// Make the next exports incomplete: one file is corrupt, and one vault is down.
+		p.upload("purchases/2026.json", "boots") // so the worse copies are worth keeping
+		d.tamperWithFiles(root, large, "L"+large[1:])
+		second.intercept(badGateway)
+		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
+			p.expectExit(program.ExitUnavailable, named, "vault", "export", path)
+		}
+
+		incomplete, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
+		if all, _ := os.ReadDir(folder); len(incomplete) != 2 || len(all) != 3 {
+			t.Fatalf("the folder has %v: expected the good export and two incomplete ones", all)
+		}
+		if entries := d.unzip(incomplete[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
+			t.Errorf("the worse copy has %d entries, and %q: expected 2, and boots", len(entries), entries["purchases/2026.json"])
+		}
+
+		p.expectExit(program.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
+			incomplete[0])
+
+		// The good export also stays after the holder has removed what could not be read.
+		p.mustRun("vault", "rm", "purchases/1-large")
+		p.mustRun("strand", "remove", "--yes", "--id", "health")
+		p.expectExit(program.ExitRefused, "since it has strand health", "vault", "export", path)
+		entries := d.unzip(path)
+		if entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
+			t.Errorf("the good copy has changed: it has %d entries: expected 4, with the original contents", len(entries))
+		}
+	})
+}
+
+// Even with --abandon, passport close must delete nothing while a reachable vault fails to list or send a file.
+func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.interruptMoveWhileCopying(d.newVault)
+		d.newVault.intercept(badGateway) // makes --abandon necessary
+
+		closeArgs := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
+		for _, ending := range []string{"/", "/2026.json"} { // the listing, and the file
+			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+				if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/s/") && strings.HasSuffix(r.URL.Path, ending) {
+					w.WriteHeader(http.StatusBadGateway)
+					return
+				}
+				backend.ServeHTTP(w, r)
+			})
+			d.phone.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
+		}
+
+		d.oldVault.intercept(nil)
+		d.phone.mustRun(closeArgs...)
+		if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
+			t.Errorf("the final export has %.40q: expected purchases/2026.json", saved)
+		}
+	})
+}
+
+func TestMoveFromDeactivatedProvider(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.upload("purchases/kept", "mine")
+		d.laptop.upload("purchases/unwanted", "old")
+		second := d.approve(d.laptop)
+		d.orgAdmin.mustRun("org", "deactivate", "--yes", "--key", d.orgAdmin.file("Old Vault"), d.oldVault.id)
+		d.orgAdmin.mustRun("prove", d.oldVault.id)
+
+		// The holder can still read, delete, revoke and move, but not upload.
+		d.phone.expectStdout("mine", "vault", "get", "purchases/kept")
+		d.phone.expectExit(program.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.writeFile("new", "secret"))
+		d.phone.mustRun("vault", "rm", "purchases/unwanted")
+		d.phone.mustRun("grant", "revoke", string(second.name))
+		d.phone.mustRun(d.moveArgs()...)
+		d.laptop.expectStdout("mine", "vault", "get", "purchases/kept")
+		d.laptop.expectGrants("live", "replaced", "revoked")
+		if n := d.countPlaces(d.oldVault); n != 0 {
+			t.Errorf("the closed vault still has %d places: expected 0", n)
+		}
+	})
+}
+
+func TestCompanyFollowsMoveFromCopy(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		shop := d.orgAdmin
+		file := d.orgAdmin.file("alice.grant")
+		link := d.orgAdmin.mustRun(d.requestArgs()...)
+		text := shop.mustRun(d.fetchArgs("grant", link, d.laptop.mustRun("grant", "approve", "--yes", link))...)
+		writeText(t, file, text)
+		stored, err := grant.Parse(text)
+		d.check(err)
+		d.laptop.upload("purchases/other", "other")
+		good := d.export()
+
+		d.oldVault.intercept(badGateway)
+		d.laptop.expectExit(program.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
+
+		// Move from an export with one damaged file. A repeat names that file, and the command that the shop needs.
+		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
+		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(damaged, "--abandon", "--grant", string(stored.Name))...)
+		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
+			"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.newVault.id} {
+			d.laptop.expectExit(program.ExitOK, says, d.moveFromCopyArgs(good)...)
+		}
+
+		// The old vault cannot name the successor, so the shop has to enter it by hand.
+		unrelated := d.approve(d.laptop)
+		shop.expectExit(program.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
+		shop.expectExit(program.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)
+		shop.expectExit(program.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
+		for range 2 {
+			shop.mustRun(d.fetchArgs("successor", file, string(successor.name), d.newVault.id)...)
+		}
+		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
+	})
+}
+
+// The holder can either move from an export, or add the strand again.
+func TestRecoveryFromWipedVault(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		path := d.export()
+		wipe := func(v *testVault) {
+			d.newStores(v)
+			d.start(v)
+			d.laptop.expectExit(program.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
+		}
+		wipe(d.oldVault)
+		d.laptop.mustRun(d.moveFromCopyArgs(path)...)
+		d.laptop.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+
+		wipe(d.newVault)
+		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases)
+		d.laptop.upload("purchases/2026.json", "shoes")
+	})
+}
+
+func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.upload("purchases/other", "other")
+		path := d.export()
+		d.oldVault.intercept(badGateway)
+
+		// Refused are another holder's export, a file that is no export, and an unknown company.
+		stranger := newPerson(t, d.address)
+		stranger.mustRun("wallet", "init")
+		stranger.expectExit(program.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
+		stranger.expectExit(program.ExitUsage, "not written over", "vault", "export", path)
+		d.laptop.expectExit(program.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
+		d.laptop.expectExit(program.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
+
+		// So is an export in which the grant's file has a wrong signature, or a stored file has changed.
+		d.laptop.expectExit(program.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
+			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
+			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)
+			entries[name] = strings.Replace(entries[name], signature[0], signature[1], 1)
+		}))...)
+
+		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
+		d.laptop.expectExit(program.ExitRefused, "damaged or absent in the copy: other\nhint: Nothing has changed",
+			d.moveFromCopyArgs(damaged)...)
+		d.expectPlaces(d.newVault, 0)
+
+		// The new vault corrupts what it stores.
+		root := d.useWebDAVUpstream(d.newVault)
+		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			d.tamperWithFiles(root, "shoes", "sh0es")
+			backend.ServeHTTP(w, r)
+		})
+		d.laptop.expectExit(program.ExitRefused, "does not keep this file", d.moveFromCopyArgs(damaged, "--abandon")...)
+		d.laptop.expectStdoutContains("Old Vault", "vault", "ls")
+
+		d.newVault.intercept(nil)
+		d.laptop.expectExit(program.ExitOK, "the file from the copy is saved as 2026.json.conflict-",
+			d.moveFromCopyArgs(damaged, "--abandon")...)
+	})
+}

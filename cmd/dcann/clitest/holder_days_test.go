@@ -1,0 +1,95 @@
+package clitest
+
+// These tests cover what takes days, with the real recovery window. The nodes are down while the virtual days pass, because
+// each second of a running node costs CPU time.
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// useRealWindow gives a country the recovery window of 72 hours.
+func (e *emigrant) useRealWindow(country string) {
+	e.runLine("policy next --key ./%s/accreditation.pem --recovery-window 72h --out ./window.jwt", country)
+	e.runLine("policy submit --yes --config ./%s/n1/node.yaml ./window.jwt", country)
+}
+
+// pass lets time pass, and renews the root zone.
+func (e *emigrant) pass(d time.Duration) {
+	for _, node := range e.nodes {
+		node.Stop(os.Interrupt)
+	}
+	time.Sleep(d)
+
+	keeper := startCommand(e.t, nil, e.words("zone keep --dir ./zone --data ./keeper --key ./online --http %s", freeAddress(e.t))...)
+	time.Sleep(time.Second)
+	keeper.Stop(os.Interrupt)
+	for country := range e.nodes {
+		e.start(country)
+	}
+}
+
+func TestErasureWaitsForEndOfRecoveryWindow(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa")
+		e.useRealWindow("xa")
+		id := e.runLine("wallet init --sheet ./sheet")
+		closing := e.runLine("passport deactivate --yes %s", id)
+
+		e.pass(71 * time.Hour)
+		e.resultOf("passport erase --yes %s", id).expect(program.ExitRefused)
+		e.resultOf("wallet recover --wallet ./new --yes ./sheet").expect(program.ExitUsage, "--undo "+closing)
+
+		e.pass(2 * time.Hour)
+		e.resultOf("wallet recover --wallet ./late --yes --undo %s ./sheet", closing).expect(program.ExitRefused)
+		e.runLine("passport erase --yes %s", id)
+		e.resultOf("passport show %s", id).expect(program.ExitOK, "passport, erased")
+		e.resultOf("passport history %s", id).expect(program.ExitRefused, "gone")
+	})
+}
+
+func TestMoveAbroadEndsAfterRecoveryWindow(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.useRealWindow("xa")
+		e.do("xa", replacePhone)
+		move := e.in("xa", "move --yes --key ./next --to xb")
+		expectFound := func(country string) { // a node that has just started has an old seal
+			testkit.Until(t, func() error { return e.tryLine("resolve --wallet %s %s", t.TempDir(), e.id) })
+			e.expectFound(country)
+		}
+
+		e.expectExit(program.ExitUnavailable, "step 1 of 4 is done", move...)
+		e.pass(71 * time.Hour)
+		e.expectExit(program.ExitUnavailable, "step 1 of 4 is done", move...)
+		expectFound("xa")
+
+		e.pass(2 * time.Hour)
+		e.expectExit(program.ExitOK, "4/4", move...)
+		e.expectExit(program.ExitRefused, "misdirected", e.in("xa", "recover --yes --key ./safe --keep-keys")...)
+		expectFound("xb")
+
+		// The old country purges the history after 30 days, and still sends readers on.
+		hasHistory := func() bool {
+			c := rogue.Must(client.New(e.urls["xa"], client.Options{}))
+			defer c.Close()
+			bundle, _, err := c.Bundle(t.Context(), registry.ID(e.id), proof.Query{}, true)
+			return len(rogue.Must(bundle, err).Record.Entries) > 0
+		}
+		if !hasHistory() {
+			t.Error("the old country has purged the history at once")
+		}
+		e.pass(31 * 24 * time.Hour)
+		testkit.Eventually(t, "the old country has purged the history", func() bool { return !hasHistory() })
+		expectFound("xb")
+		e.do("xb", "update --key ./next --grant-key ./online")
+	})
+}

@@ -1,0 +1,380 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/walletdir"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Tests of strand move and vault undelete. A move copies the files of a strand to a place (a folder) at the new vault,
+// swaps the vault in the passport, reissues the grants, and deletes the old place.
+// holder_move_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
+
+// The gate refuses the late upload, because the place is frozen.
+func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
+	withTwoDevices(t, func(d *twoDevices) {
+		session := d.laptop.session(d, d.oldVault)
+		var refused error
+		d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() {
+			places, _ := session.Places(d.t.Context())
+			refused = session.Put(d.t.Context(), places[0].Path, "late", vault.Upload{Body: strings.NewReader("precious"), Size: 8})
+		})
+
+		d.laptop.mustRun(d.moveArgs()...)
+		if refused == nil || d.countPlaces(d.oldVault) != 0 {
+			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal, and no place",
+				refused, d.countPlaces(d.oldVault))
+		}
+	})
+}
+
+// A move makes the old place read-only. Cancelling must make it writable again, even if the new vault stays down.
+func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+
+		// Both vaults fail when the move shows the strand to the new one.
+		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			if isDisclosure(r) {
+				d.newVault.intercept(badGateway)
+				d.oldVault.intercept(badGateway)
+				badGateway(w, r, backend)
+				return
+			}
+			backend.ServeHTTP(w, r)
+		})
+		d.laptop.expectExit(program.ExitUnavailable, "is read-only until", d.moveArgs()...)
+
+		d.oldVault.intercept(nil) // back to normal service
+		d.phone.expectExit(program.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
+		d.phone.expectExit(program.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
+		d.phone.upload("purchases/new", "new")
+		d.phone.mustRun("strand", "move", "purchases", "--cancel", "--abandon")
+		d.phone.expectStdout("", "strand", "move", "--list")
+	})
+}
+
+func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+
+		// A quota of 4 bytes is too small for the 5 bytes of "shoes".
+		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 4 })
+		d.laptop.expectExit(program.ExitRefused, "needs room for 1 files with 5 bytes", d.moveArgs()...)
+		d.laptop.expectStdout("", "strand", "move", "--list")
+
+		// With enough room the move succeeds. Unix time 1e9 is 2001-09-09T01:46:40Z.
+		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 100 })
+		session := d.laptop.session(d, d.oldVault)
+		places, err := session.Places(t.Context())
+		d.check(err)
+		d.check(session.Put(t.Context(), places[0].Path, "empty",
+			vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
+
+		d.laptop.mustRun(d.moveArgs()...)
+		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
+	})
+}
+
+func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+
+		// The new vault corrupts what it stores, so the strand must stay at the old one, and stay writable.
+		root := d.useWebDAVUpstream(d.newVault)
+		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			d.tamperWithFiles(root, "shoes", "sh0es")
+			backend.ServeHTTP(w, r)
+		})
+		d.laptop.expectExit(program.ExitRefused, "purchases/2026.json: the vault Next Vault does not keep this file", d.moveArgs()...)
+		d.phone.expectStdoutContains("Old Vault", "vault", "ls")
+		d.phone.upload("purchases/new", "new")
+
+		// The new vault loses the file after the swap, so the move must copy it again.
+		d.newVault.beforeRequest(http.MethodPost, vault.PathGrants, func() { d.tamperWithFiles(root, "shoes", "") })
+		d.laptop.mustRun(d.moveArgs()...)
+		d.expectShopReads(d.grant, "shoes")
+	})
+}
+
+func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.mustRun(d.moveArgs()...)
+		d.laptop.upload("purchases/2026.json", "boots")
+		d.laptop.upload("purchases/new", "new")
+
+		// Undo the last operation, which is the move, on a new device.
+		p := newPerson(t, d.address)
+		_, _, changes := p.run(t.Context(), "wallet", "recover", "--yes", "--keep-keys", d.laptop.file("sheet"))
+		all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
+		p.mustRun("wallet", "recover", "--yes", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
+
+		p.expectExit(program.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
+		p.expectExit(program.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
+		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
+
+		// The new vault's version of 2026.json is kept under a name with a part of its SHA-256 hash.
+		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
+			p.expectStdout(want, "vault", "get", "purchases/"+name)
+		}
+		d.expectPlaces(d.newVault, 0)
+	})
+}
+
+func TestMoveBegunByOlderWalletResumes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.oldVault.dropFromPlaceRequests("path", "to", "freeze") // so that neither gate notes the move
+		d.newVault.dropFromPlaceRequests("from", "room")
+		d.interruptAfterDeposit(d.moveArgs()...)
+		d.oldVault.dropFromPlaceRequests()
+		d.newVault.dropFromPlaceRequests()
+
+		// Strip the members that older wallets did not write.
+		var note map[string]any
+		path := d.laptop.file("wallet/moves/purchases.json")
+		d.check(walletdir.Read(path, &note))
+		delete(note, "to")
+		delete(note, "fresh")
+		d.check(walletdir.Write(path, note))
+
+		d.laptop.upload("purchases/2026.json", "boots")
+		d.laptop.mustRun(d.moveArgs()...)
+		d.expectShopReads(d.grant, "boots")
+		files := d.phone.mustRun("vault", "ls", "purchases")
+		if strings.Contains(files, "conflict") || d.countPlaces(d.oldVault) != 0 {
+			t.Errorf("the old vault has %d places, and the files are\n%s\nexpected no place, and no conflict",
+				d.countPlaces(d.oldVault), files)
+		}
+	})
+}
+
+// The new vault has no versions from before the move, so undelete --at such a time takes each file's oldest version.
+func TestUndeleteToTimeBeforeMove(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		var clockOffset atomic.Int64 // the offset of the gate's clock
+		d.restartEmpty(d.newVault, func(c *gate.Config) {
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
+		})
+
+		p := d.laptop
+		p.upload("purchases/deleted", "hers")
+		p.upload("purchases/untouched", "hers")
+
+		before := time.Now().UTC().Format(time.RFC3339)
+		clockOffset.Store(int64(2 * time.Second))
+		p.mustRun(d.moveArgs()...)
+		after := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
+
+		// After the move, a thief overwrites and deletes files.
+		clockOffset.Store(int64(4 * time.Second))
+		p.upload("purchases/2026.json", "thief")
+		p.mustRun("vault", "rm", "purchases/deleted")
+		for range 2 { // the second must not bring the thief's version back
+			p.expectExit(program.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
+			for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
+				p.expectStdout(want, "vault", "get", "purchases/"+name)
+			}
+		}
+
+		// A file that did not exist at the given time is not brought back.
+		p.upload("purchases/planted", "thief")
+		p.mustRun("vault", "rm", "purchases/planted")
+		p.expectExit(program.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
+		p.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/planted")
+	})
+}
+
+func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
+	withTwoDevices(t, func(d *twoDevices) {
+		d.laptop.interruptMoveWhileCopying(d.newVault)
+		d.phone.upload("purchases/z", "later")
+
+		cancel := []string{"strand", "move", "purchases", "--cancel"}
+		d.phone.expectExit(program.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
+
+		d.phone.expectExit(program.ExitOK, "cancelled 1 move", cancel...)
+		_, _, output := d.laptop.run(d.t.Context(), "vault", "ls", "purchases")
+		if output != "" {
+			d.t.Errorf("the laptop still says: %s: expected no warning", output)
+		}
+
+		d.laptop.expectStdout("", "strand", "move", "--list")
+		d.expectPlaces(d.newVault, 0)
+		d.expectShopReads(d.grant, "shoes")
+	})
+}
+
+func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.expectShopReads(d.grant, "shoes")
+		d.laptop.mustRun("vault", "rm", "purchases", "--yes")
+
+		// The receipts are for the grant, the read and the revocation. The shop pays 0.25 EUR for each access.
+		d.phone.expectExit(program.ExitOK, "verified 3 receipts", "receipts")
+		d.oldVault.intercept(badGateway)
+		d.laptop.expectStdoutContains("0.25 EUR", "receipts")
+	})
+}
+
+func TestMoveMergesConcurrentChanges(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		first.dropFromPlaceRequests("freeze") // as if another device had ended the freeze
+		p, _ := d.addHolder(first)
+		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
+			p.upload("purchases/"+name, "first")
+		}
+
+		// The first attempt fails at the last file. The holder then deletes a file that is already copied.
+		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
+		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/z") {
+				badGateway(w, r, backend)
+				return
+			}
+			backend.ServeHTTP(w, r)
+		})
+		p.expectExit(program.ExitUnavailable, "copy purchases/z", move...)
+		p.mustRun("vault", "rm", "purchases/a-early")
+		second.intercept(nil)
+
+		// Once all is copied, and before the passport changes, the phone writes to the old place.
+		phone := p.secondDevice(d)
+		d.approve(p)
+		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/operations") {
+				p.interceptPosts(nil)
+				for _, name := range []string{"2026.json", "both", "new"} {
+					phone.upload("purchases/"+name, "phone")
+				}
+				first.intercept(badGateway)
+			}
+			backend.ServeHTTP(w, r)
+		})
+		p.expectExit(program.ExitUnavailable, "again", move...)
+		first.intercept(nil)
+
+		// The laptop writes to the new place before it finishes the move.
+		p.mustRun("vault", "rm", "purchases/deleted")
+		p.upload("purchases/hers", "laptop")
+		p.upload("purchases/both", "laptop")
+		p.expectExit(program.ExitOK, "purchases/both has changed at both vaults", move...)
+
+		// A change at one vault wins. For a change at both, the old vault's version is kept as a conflict file.
+		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
+			"both.conflict-45569da5": "phone", "z": "first"} {
+			p.expectStdout(want, "vault", "get", "purchases/"+name)
+		}
+
+		files := p.mustRun("vault", "ls", "purchases")
+		if strings.Contains(files, "deleted") || strings.Contains(files, "early") {
+			t.Errorf("the files are\n%s\nexpected the deleted ones to stay deleted", files)
+		}
+	})
+}
+
+func TestGrantsFollowTheirStrand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		other := d.addVault("Other Vault")
+		p, _ := d.addHolder(v)
+
+		// A strand cannot move while one of its grants also covers another strand.
+		p.mustRun("vault", "add", "returns", "--class", purchases)
+		both := d.approve(p)
+		p.expectExit(program.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
+		p.mustRun("grant", "revoke", string(both.name[:holder.ShortName]))
+
+		// A grant survives an interrupted edit of its strand, and can be renewed.
+		g := d.approve(p, "--strand", "purchases")
+		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
+				v.intercept(badGateway)
+			}
+			backend.ServeHTTP(w, r)
+		})
+		p.expectExit(program.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
+		p.interceptPosts(nil)
+		v.intercept(nil)
+		if strands := p.mustRun("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
+			t.Errorf("the edit was not made: %s", strands)
+		}
+
+		p.expectGrants("live", "revoked") // the wallet's sign-in makes the gate see the new record
+		d.expectShopReads(g, "shoes")
+
+		p.mustRun("grant", "renew", "--yes", string(g.name))
+		d.expectShopReads(g, "shoes")
+
+		// An open grant, which is for anyone, needs a public strand.
+		p.expectExit(program.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+		p.mustRun("strand", "edit", "returns", "--visibility", "public")
+		p.mustRun("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+
+		// Removing a strand revokes its grants, or warns if the vault is down.
+		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
+		p.expectGrants("live", "replaced", "revoked", "revoked")
+
+		v.intercept(badGateway)
+		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
+		p.expectExit(program.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--yes", "--id", "returns")
+	})
+}
+
+func TestUndeleteToPointInTime(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		var clockOffset atomic.Int64 // the offset of the gate's clock
+		d.restartEmpty(v, func(c *gate.Config) {
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
+		})
+
+		p, _ := d.addHolder(v)
+		for _, name := range []string{"deleted", "untouched", "gone-before"} {
+			p.upload("purchases/"+name, "hers")
+		}
+
+		p.mustRun("vault", "rm", "purchases/gone-before")
+		at := time.Now().UTC().Format(time.RFC3339)
+
+		// Later, a thief overwrites, adds and deletes files.
+		clockOffset.Store(int64(2 * time.Second))
+		for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
+			p.upload("purchases/"+name, "thief")
+		}
+		p.mustRun("vault", "rm", "purchases/deleted")
+
+		p.expectExit(program.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
+		p.expectExit(program.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
+		p.expectExit(program.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)
+		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
+			p.expectStdout(want, "vault", "get", "purchases/"+name)
+		}
+		p.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
+	})
+}

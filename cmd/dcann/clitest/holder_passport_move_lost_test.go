@@ -1,0 +1,241 @@
+package clitest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb", "xc")
+		e.do("xa", "update --key ./phone --grant-key ./online") // so the repeated move has a shorter history
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.do("xb", "move --key ./next --to xc")
+		e.restore("xa")
+
+		advice := fmt.Sprintf("dcann passport move --registry %s --to xb %s", e.urls["xa"], e.id)
+		for _, command := range []string{"check", "check --accept", "repair --key ./safe", replacePhone, "move --key ./safe --to xc"} {
+			e.expectExit(1, advice, e.in("xa", command)...)
+		}
+
+		// The removed key counts no more as soon as the transfer is signed.
+		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./safe --to xb --wait 0")...)
+		e.expectFound("xa")
+
+		code, home, said := e.run(t.Context(), e.in("xa", "move --yes --key ./safe --to xb")...)
+		if code != program.ExitOK || home != e.urls["xc"] || strings.Contains(said, "WARNING") {
+			t.Errorf("the move exits with %d, prints %q and says %s: expected the URL of xc, and no warning", code, home, said)
+		}
+		e.expectFound("xc")
+		e.do("xc", "check")
+	})
+}
+
+func TestMoveLostByOldCountryIsRepeatedAfterTheft(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.restore("xa")
+
+		theft := e.do("xa", "rotate --wallet ./stolen --key ./phone --rotation ./thief")
+		e.do("xa", "recover --key ./safe --rotation ./safe --undo "+theft)
+		e.do("xa", "check --wallet ./laptop")
+		e.do("xa", "move --key ./safe --to xb")
+		e.expectFound("xb")
+		e.do("xb", "check")
+
+		// A wallet that knows only the restored history reports the other one as news, and blames no registry.
+		e.expectExit(1, "changed, but not by this wallet", e.in("xb", "check --wallet ./laptop")...)
+		e.do("xb", "check --wallet ./laptop --accept")
+	})
+}
+
+func TestMoveLostByNewCountryIsRepeated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.runLine("resolve --wallet ./company %s", e.id)
+		e.restore("xb")
+
+		e.expectExit(program.ExitOK, "dcann passport repair", e.in("xa", "move --yes --key ./safe --to xb")...)
+		e.do("xb", "repair --key ./safe")
+		e.expectFound("xb")
+		e.runLine("resolve --wallet ./company %s", e.id)
+		e.do("xb", "check")
+	})
+}
+
+func TestMoveLostByBothCountriesIsRepeated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.restore("xa")
+		e.restore("xb")
+
+		// The wallet takes no note of a repeated transfer, so she confirms it.
+		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --yes --key ./safe --to xb")...)
+		e.do("xb", "check --accept")
+		e.expectFound("xb")
+	})
+}
+
+// A holder whose keys are in a browser, or on a device that the backup lacks, has only her sheet.
+func TestMoveLostByOldCountryIsRepeatedWithSheet(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		id := e.runLine("wallet init --sheet ./sheet")
+		e.backUp("xa")
+		e.runLine("passport move --yes --to xb")
+		e.restore("xa")
+
+		e.runLine("wallet recover --wallet ./spare --registry %s --keep-keys --yes ./sheet", e.urls["xa"])
+		e.runLine("passport move --wallet ./spare --yes --to xb")
+		e.expectStdoutContains("xb.example/xb", e.words("resolve --wallet ./reader %s", id)...)
+		e.runLine("passport check --registry %s", e.urls["xb"])
+	})
+}
+
+func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.restore("xa")
+
+		const refusal = "no longer has the entries with which the passport left it"
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
+		e.do("xa", "move --key ./safe --to xb")
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
+		e.expectFound("xb")
+	})
+}
+
+// The backup has the transfer, so the country closes the passport again, with another salt.
+func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./phone --to xb --wait 0")...)
+		e.backUp("xa")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.restore("xa")
+		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
+
+		// The second closing is older than the next log, and must still be excused.
+		e.backUp("xa")
+		e.restore("xa")
+		e.expectFound("xb")
+	})
+}
+
+func TestMoveThatDestinationLacksHasNotArrived(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --yes --key ./safe --to xa --wait 0")...)
+		e.restore("xa")
+
+		const refusal = "has not arrived: the log of country xa has other entries"
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
+		e.eraseRestoredRecord("xa")
+		e.expectExit(1, refusal, e.in("xb", "move --yes --key ./safe --to xa")...)
+	})
+}
+
+func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.restore("xa")
+		e.eraseRestoredRecord("xa")
+		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
+	})
+}
+
+func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.do("xb", "move --key ./next --to xa")
+		e.restore("xa")
+
+		// The key that she removed abroad counts in the restored record, but it repairs nothing.
+		e.do("xa", "update --wallet ./stolen --key ./phone --grant-key ./thief")
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectExit(1, "has lost it in a restore", resolve...)
+
+		e.do("xa", "repair --key ./safe")
+		e.expectStdoutContains("xa.example/xa", resolve...)
+		e.expectExit(1, "an earlier stay that the passport's history lacks", e.in("xa", "move --yes --key ./safe --to xb")...)
+	})
+}
+
+func TestRepairOfLostReturnWithWeakerKeyReachesReadersAbroad(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.do("xb", "move --key ./phone --to xa")
+		e.restore("xa")
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectExit(1, "has lost it in a restore", resolve...)
+
+		e.do("xa", "repair --key ./phone")
+		e.expectStdoutContains("xa.example/xa", resolve...)
+	})
+}
+
+// The country that the thief chooses was never restored.
+func TestThiefCannotEscapeLostReturnByMovingOn(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb", "xc")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.do("xb", "move --key ./next --to xa")
+		e.restore("xa")
+
+		e.do("xa", "move --wallet ./stolen --key ./phone --to xc")
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectExit(1, "has lost it in a restore", resolve...)
+		e.expectExit(1, "has lost it in a restore", resolve...) // now with a cached answer from xc
+
+		e.do("xc", replacePhone+" --wallet ./spare")
+		time.Sleep(time.Minute)
+		e.expectStdoutContains("xc.example/xc", resolve...)
+	})
+}
+
+func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb", "xc")
+		e.do("xa", "move --key ./phone --to xb")
+		e.backUp("xb")
+		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --yes --key ./safe --to xa --wait 0")...)
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.restore("xb")
+		e.restore("xa")
+		e.expectExit(1, "stays in country xb. To give the move up, type: dcann passport check --accept "+e.id,
+			e.in("xb", "repair --yes --key ./safe")...)
+
+		e.do("xb", "check --accept")
+		e.do("xb", replacePhone)
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectStdoutContains("xb.example/xb", resolve...)
+		e.do("xb", "move --key ./next --to xc")
+	})
+}

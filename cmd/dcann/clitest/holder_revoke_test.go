@@ -1,0 +1,144 @@
+package clitest
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
+
+// A renewal or a move replaces a grant with a successor. Revoking the old grant by its name must end the successor too.
+func TestRevokingEndsTheSuccessors(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		p, _ := d.addHolder(first)
+		phone := p.secondDevice(d)
+
+		// The successor from a renewal.
+		renewed := d.approve(p)
+		p.mustRun("grant", "renew", "--yes", string(renewed.name))
+		p.mustRun("grant", "revoke", string(renewed.name))
+		d.expectShopReads(renewed, "revoked")
+
+		// The successor from an interrupted move.
+		halfMoved := d.approve(p)
+		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
+		p.expectExit(program.ExitUnavailable, "but the old grant may not have ended yet",
+			"strand", "move", "purchases", "--to", second.id, "--yes")
+		first.intercept(nil) // back to normal service
+		p.mustRun("grant", "revoke", string(halfMoved.name))
+
+		// The renewed grant is "replaced". Its successor, the half-moved grant and that one's successor are revoked.
+		p.expectGrants("replaced", "revoked", "revoked", "revoked")
+		p.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
+
+		// A successor at another vault, which the revoking device has never seen.
+		moved := d.approve(p)
+		phone.mustRun("grant", "list") // it never sees the successor
+		p.mustRun("strand", "move", "purchases", "--to", first.id, "--yes")
+		first.intercept(badGateway)
+		phone.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", string(moved.name))
+		first.intercept(nil)
+		phone.mustRun("grant", "revoke", string(moved.name))
+		d.expectShopReads(moved, "revoked")
+	})
+}
+
+// A vault that merely lists a grant as ended is not believed: the wallet still revokes that grant.
+func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
+
+		for _, lie := range []string{"revoked", "replaced", "expired", "gone"} {
+			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
+				return strings.ReplaceAll(list, `"live"`, `"`+lie+`"`)
+			}))
+			p.expectStdoutContains("unconfirmed", "grant", "list")
+		}
+
+		p.mustRun("grant", "revoke", string(d.shop.ID))
+		d.expectShopReads(g, "revoked")
+
+		// The vault still lies. Removing the strand must revoke its grant all the same.
+		g = d.approve(p)
+		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
+		d.expectShopReads(g, "revoked")
+	})
+}
+
+// A gate that starts before its disk is mounted knows nobody, and later has all grants again.
+func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
+		mounted := v.config
+
+		d.restartEmpty(v, func(*gate.Config) {})
+		p.expectExit(program.ExitUnavailable, "dcann strand remove --id purchases", "grant", "revoke", string(g.name))
+
+		v.config = mounted
+		d.start(v)
+		p.expectGrants("revoked")
+		d.expectShopReads(g, "revoked")
+
+		// The way out works while the gate stays empty.
+		g = d.approve(p)
+		d.restartEmpty(v, func(*gate.Config) {})
+		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
+		p.mustRun("grant", "revoke", string(g.name))
+	})
+}
+
+// An erased customer has no folders either, but the gate knows that it has revoked the grants.
+func TestRevocationSucceedsAfterErase(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, id := d.addHolder(v)
+		g := d.approve(p)
+
+		_, err := v.gate.Load().Customers().Erase(t.Context(), registry.ID(id))
+		d.check(err)
+		p.mustRun("grant", "revoke", string(g.name))
+		d.expectShopReads(g, "revoked")
+	})
+}
+
+func TestExpiredGrantCannotBeRenewed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, accreditation, stop := stoppableDevNode(t)
+		d := newDeploymentAt(t, address, accreditation)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p, "--days", "1")
+
+		stop() // a day of heartbeats and checkpoints would take minutes
+		time.Sleep(25 * time.Hour)
+		devNode(t, func(c *node.Config) {
+			c.Data = filepath.Dir(accreditation)
+			c.HTTP = strings.TrimPrefix(address, "http://")
+		})
+		testkit.Until(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // it needs a recent seal
+
+		p.expectExit(program.ExitRefused, "start at the company's site", "grant", "renew", "--yes", string(g.name))
+		p.expectGrants("expired")
+	})
+}

@@ -1,0 +1,70 @@
+package clitest
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault.
+
+// backdate makes the files of an upstream an hour older, so that the next change gives them a later time.
+func (d *deployment) backdate(root string) {
+	paths, _ := filepath.Glob(filepath.Join(root, "s", "*", "*"))
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		d.check(err)
+		d.check(os.Chtimes(path, time.Time{}, info.ModTime().Add(-time.Hour)))
+	}
+}
+
+// A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. Whenever that may have
+// happened, an export must save the version that it replaces in an extra archive.
+func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		root := d.useWebDAVUpstream(d.newVault)
+		d.laptop.mustRun(d.moveArgs()...)
+		d.phone.upload("purchases/2026.json", "boots")
+		d.backdate(root)
+		d.expectExport(program.ExitOK, "boots")
+
+		// tamperWithFiles plays the restore. The export gets "shoes", and saves "boots" in an extra archive, only once.
+		d.tamperWithFiles(root, "boots", "shoes")
+		d.expectExport(program.ExitOK, "shoes", "boots")
+		d.expectExport(program.ExitOK, "shoes")
+
+		// The version from behind the gate is saved too when an upload replaces it.
+		d.phone.upload("purchases/2026.json", "clogs")
+		d.expectExport(program.ExitOK, "clogs", "shoes")
+		d.phone.upload("purchases/2026.json", "socks")
+		d.laptop.upload("purchases/2026.json", "laces")
+		d.expectExport(program.ExitOK, "laces") // changes through the gate leave nothing behind
+
+		// A restore also counts if it follows an upload that was never exported.
+		d.phone.upload("purchases/2026.json", "soles") // the restore undoes this write too
+		d.tamperWithFiles(root, "soles", "clogs")
+		d.expectExport(program.ExitOK, "clogs", "laces")
+
+		d.phone.upload("purchases/2026.json", "heels")
+		d.expectExport(program.ExitOK, "heels", "clogs")
+
+		// It also counts if an upload follows it before the next export.
+		d.tamperWithFiles(root, "heels", "old clogs")
+		d.phone.upload("purchases/2026.json", "old clogs, edited") // the holder has not noticed the restore
+		d.expectExport(program.ExitOK, "old clogs, edited", "heels")
+	})
+}
+
+func TestUndeleteRepairsRollbackToMiddleOfMove(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const writeAfterDisclosure = 4
+		if !checkUndeleteAfterRollback(t, writeAfterDisclosure) {
+			t.Errorf("the move makes fewer than %d writes", writeAfterDisclosure)
+		}
+	})
+}

@@ -1,0 +1,80 @@
+package clitest
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/holder"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// A repeated sign-in reuses its grant until the holder adds a strand (a folder of data) of a class that the shop asks for. A
+// strand that the holder has once left out stays out.
+func TestSignInExtendsGrantToNewStrands(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		first := d.addVault("Vault")
+		second := d.addVault("Other")
+		p, _ := d.addHolder(first)
+
+		by := d.addOrganisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
+			"--use", "Marketing:Name+EmailAddress+PhysicalAddress+TelephoneNumber")
+		const pd = dpv.PersonalDataPrefix
+		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
+
+		// signIn approves the shop's sign-in, expects a grant for the strands in want, and returns its name.
+		signIn := func(want string, flags ...string) grant.Name {
+			t.Helper()
+			time.Sleep(2 * time.Second) // a grant's time is in seconds
+			link := d.requestLink(func(a *grant.Ask, signer *grant.Signer) {
+				*signer = by
+				a.SignIn = true
+				a.Class = classes
+			})
+			var g holder.Grant
+			printed := p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)
+			d.check(json.Unmarshal([]byte(printed), &g))
+			if got := strings.Join(slices.Sorted(slices.Values(g.Strands)), " "); got != want {
+				t.Fatalf("the sign-in gives %q: expected %q", got, want)
+			}
+			return g.Name
+		}
+
+		add := func(strand, class string, v *testVault) {
+			p.mustRun("vault", "add", strand, "--class", class, "--provider", v.id)
+		}
+		p.mustRun("grant", "revoke", string(signIn("name"))) // no strand matches, so the wallet creates one
+
+		// A grant covers one vault, so "work" at the second vault is not included.
+		add("home", "PhysicalAddress", first)
+		add("work", "PhysicalAddress", second)
+		p.mustRun("grant", "revoke", string(signIn("home name")))
+
+		// The holder leaves "home" out, and the next sign-in remembers that.
+		old := signIn("name", "--strand", "name")
+		if again := signIn("name"); again != old {
+			t.Errorf("after leaving out a strand: got grant %s: expected %s to be reused", again, old)
+		}
+
+		// A new matching strand gives a wider grant.
+		add("email", "EmailAddress", first)
+		wider := signIn("email name")
+		if again := signIn("email name"); again != wider {
+			t.Errorf("after adding a strand: got grant %s: expected %s to be reused", again, wider)
+		}
+
+		classes = append(classes, pd+"TelephoneNumber") // no grant covers this, and home stays out all the same
+		signIn("email name")
+
+		// A new matching strand at the second vault gets a grant of its own.
+		add("phone", "TelephoneNumber", second)
+		elsewhere := signIn("phone")
+		if again := signIn("phone"); again != elsewhere {
+			t.Errorf("with a strand at another vault: got grant %s: expected %s to be reused", again, elsewhere)
+		}
+	})
+}

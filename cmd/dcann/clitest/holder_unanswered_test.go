@@ -1,0 +1,128 @@
+package clitest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must
+// get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+
+// The wallet remembers a revocation that the gate has not confirmed, and the next command finishes it.
+func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+
+		// The revocation never reaches the gate.
+		d.oldVault.injectFault("404", isDelete)
+		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		d.laptop.expectExit(program.ExitOK, "is finished now", "grant", "list")
+		d.expectShopReads(d.grant, "revoked")
+
+		// The revocation takes effect, but its response is lost.
+		link := d.requestLink()
+		d.phone.mustRun("grant", "approve", "--yes", link)
+		d.laptop.expectExit(program.ExitOK, "stays until you revoke it", "grant", "deny", link)
+		d.oldVault.injectFault("lost", isDelete)
+		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		d.laptop.mustRun("grant", "revoke", "Corner Shop")
+
+		// A renewal loses its response, and the list of grants is a proxy's page. The revocation still ends the successor.
+		renewed := string(d.approve(d.laptop).name)
+		d.oldVault.injectFault("lost", isDeposit)
+		d.laptop.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
+		d.oldVault.injectFault("page", func(r *http.Request) bool { return r.URL.Path == "/"+vault.PathHolder })
+		d.laptop.mustRun("grant", "revoke", renewed)
+
+		// These are the grants of the three cases, and the successor.
+		d.phone.expectGrants("revoked", "revoked", "revoked", "revoked")
+	})
+}
+
+// While the gate cannot sign, the wallet says that the grant has ended. It advises nothing against a grant that still holds.
+func TestRevocationLacksOnlyItsReceipt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		var down atomic.Bool
+		key := v.config.Key
+		v.config.Key = jws.ExternalKey(key.Public(), func(input []byte) ([]byte, error) {
+			if down.Load() {
+				return nil, io.EOF
+			}
+			return key.Sign(input)
+		})
+		v.gate.Load().Close()
+		d.start(v)
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
+
+		down.Store(true)
+		code, _, said := p.run(t.Context(), "grant", "revoke", "Corner Shop")
+		if code != program.ExitUnavailable || !strings.Contains(said, "has ended grant "+string(g.name)+", and only its receipt") {
+			t.Errorf("got the exit code %d and %q, want an outage in which only the receipt is missing", code, said)
+		}
+		if strings.Contains(said, "NOT revoked") || strings.Contains(said, "strand remove") {
+			t.Errorf("got %q, which takes the grant for live", said)
+		}
+		d.expectShopReads(g, "revoked")
+
+		down.Store(false)
+		p.mustRun("grant", "revoke", "Corner Shop")
+		p.expectGrants("revoked")
+	})
+}
+
+// A proxy may strip the gate's header from some routes only.
+func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			answer := httptest.NewRecorder()
+			backend.ServeHTTP(answer, r)
+			if r.URL.Path != vault.WellKnown {
+				answer.Header().Del(vault.HeaderGate)
+			}
+			sendWithBody(w, answer, answer.Body.Bytes())
+		})
+
+		p, _ := d.addHolder(v)
+		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+		p.expectExit(program.ExitRefused, "not-found", "vault", "get", "purchases/none")
+	})
+}
+
+// A 404 from a provider means "no gate, so no grants" only if nothing shows that it has had a gate. Otherwise the list might
+// be incomplete, and the command must fail.
+func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		plain := d.addVault("Plain Host")
+		p, id := d.addHolder(v)
+		p.mustRun("strand", "add", "--id", "blog", "--provider", plain.id, "--path", "alice/blog", "--class", "Interest", id)
+
+		plain.injectFault("404", nil)
+		p.expectExit(program.ExitOK, "Plain Host runs no gate", "grant", "list")
+		p.mustRun("grant", "list") // the wallet sees a gate there, and remembers that
+
+		plain.injectFault("404", nil)
+		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
+
+		// The holder's real vault is not skipped, even if the wallet has no note of its gate.
+		d.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
+		v.injectFault("404", nil)
+		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
+	})
+}

@@ -1,0 +1,66 @@
+package clitest
+
+import (
+	"flag"
+	"log/slog"
+	"net/http"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+	"syscall"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/root"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/service"
+)
+
+// A test file is named for its audience, and what several files share is in a fixture file (see cmd/README.md). Most tests run
+// real servers and commands in this process, in virtual time (fixture_virtual_time_test.go). The main fixtures are:
+//
+//   - person (fixture_person_test.go): a user who runs commands; fixture_expect_test.go has the assertions on their results
+//   - deployment (fixture_deployment_test.go): a registry, a shop and vaults
+//   - twoDevices (fixture_two_devices_test.go): a deployment with one holder on a laptop and a phone
+//   - gateFixture (fixture_gate_test.go): dcann gate, for the tests of a provider's commands
+//   - interceptor (fixture_interceptors_test.go): faults between a command and a server
+
+// TestMain makes the test binary act as dcann when a test or script starts it under that name.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) != "dcann" {
+		prepareTests()
+	}
+	testscript.Main(m, map[string]func(){"dcann": func() { root.Main("") }})
+}
+
+// prepareTests tunes the process, and routes all connections made in virtual time through the in-memory network.
+func prepareTests() {
+	syscall.Umask(0o022)    // a node warns of a data directory that its group may write to
+	debug.SetGCPercent(400) // each command leaves megabytes
+	// The tests wait for disks and processes, so more of them run at once than there are processors, unless -parallel is given.
+	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
+
+	outbound.Dial = inMemory.dial
+	service.Listen = inMemory.listen
+	skipDNSInVirtualTime()
+	settings.SetDefaultLog = func(*slog.Logger) {}
+	nodeconfig.Clock = steadyClocks{}
+	http.DefaultTransport = unpooledTransport{}
+	// The first call makes the runtime's channels for signals, which must belong to no bubble.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)
+}
+
+// unpooledTransport is a transport that shares nothing between requests, and so nothing between bubbles.
+type unpooledTransport struct{}
+
+func (unpooledTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	t := outbound.New(nil)
+	t.DisableKeepAlives = true
+	return t.RoundTrip(r)
+}

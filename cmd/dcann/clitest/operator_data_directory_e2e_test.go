@@ -1,0 +1,307 @@
+//go:build e2e && linux
+
+package clitest
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/reference/servers.md. An expected outcome
+// is a pattern that matches either "STATUS BODY" of /readyz, or "exit CODE: OUTPUT".
+func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
+	t.Parallel()
+	testkit.NeedRoot(t)
+	f := newServerFixture(t)
+	const (
+		noSpace        = `exit 3: .*(disk.* full|make space)`
+		readOnly       = `exit 1: .*read-only file system`
+		refusesUploads = `200 ok\nwarning: the disk is nearly full`
+		cannotSign     = `503 .*full or cannot be written`
+	)
+	for name, c := range map[string]struct {
+		command    string
+		fills      string // the outcome when the disk fills up under the running program; empty: not checked
+		leftFree   int64  // bytes that stay free then
+		startsFull string // of a start on a full disk
+		readOnly   string // of a start on a read-only disk
+		isDamaged  string // of a start with corrupt files
+	}{
+		"node": {
+			command:    "serve --dev --data DATA --http ADDRESS --admin off --min-free 1MiB",
+			fills:      `200 ok, but .*disk is nearly full`,
+			startsFull: noSpace,
+			readOnly:   readOnly,
+			isDamaged:  `exit [12]: .*DATA/`,
+		},
+		"resolver": {
+			command:    "resolver --trust trust.txt --data DATA --listen ADDRESS --min-free 1MiB",
+			fills:      `503 .*disk`,
+			startsFull: noSpace,
+			readOnly:   readOnly,
+			isDamaged:  `exit 1: .*DATA/.*move it away`,
+		},
+		"gate": {
+			command: "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
+				"--admin off --min-free 1MiB",
+			fills:      refusesUploads,
+			leftFree:   256 << 10, // with none, a heartbeat may need a new page, and the gate is then rightly not ready
+			startsFull: refusesUploads,
+			readOnly:   readOnly,
+			isDamaged:  `exit 1: .*DATA/files.*"format"`,
+		},
+		"witness": {
+			command:    "witness --trust trust.txt --data DATA --key sign.pem --name w.example --http ADDRESS",
+			fills:      cannotSign,
+			startsFull: cannotSign,
+			readOnly:   readOnly,
+			isDamaged:  `exit 2: .*DATA/.*/checkpoint .*damaged`,
+		},
+		"auditor": {
+			command:    "audit --trust trust.txt --data DATA --key sign.pem --name a.example --http ADDRESS REGISTRY",
+			fills:      cannotSign,
+			startsFull: cannotSign,
+			readOnly:   readOnly,
+			isDamaged:  `exit 2: .*DATA/.*damaged`,
+		},
+		"keeper": {
+			command:    "zone keep --dir zone --data DATA --key online.pem --http ADDRESS",
+			startsFull: `503 .*cannot be signed`,
+			readOnly:   readOnly,
+			isDamaged:  `503 .*cannot be signed`,
+		},
+		"resolve": {
+			command:    "resolve --trust trust.txt --wallet DATA ALICE",
+			startsFull: `exit 3: .*DATA/.*no space left`,
+			readOnly:   `exit 3: .*DATA/.*read-only`,
+			isDamaged:  `exit 3: .*DATA/`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			// Start on a healthy disk of 32 MiB, and let the program store something.
+			disk := smallDisk(t, 32)
+			restartable := f.restartable(t, c.command, filepath.Join(disk, "data"))
+			restartable.start().expect(`200 ok|exit 0`)
+			switch name {
+			case "witness", "auditor":
+				restartable.cosign()
+			case "resolve": // so that it has something new to keep
+				f.mustRun("passport", "rotate", "--yes", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
+			}
+
+			// The disk fills up while the program runs.
+			filler := fillDisk(t, disk, c.leftFree)
+			if c.fills != "" {
+				restartable.expect(c.fills)
+				restartable.check(os.Remove(filler))
+				restartable.expect(`200 ok(, but no witness.*)?$`)
+			}
+			restartable.stop()
+
+			// Start on a full disk.
+			fillDisk(t, disk, 0)
+			restartable.start().expect(c.startsFull).stop()
+			restartable.check(os.Remove(filler))
+
+			// Start on a read-only disk.
+			restartable.check(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+			restartable.start().expect(c.readOnly).stop()
+
+			restartable.check(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
+			restartable.start().expect(`200 ok|exit 0`).stop() // the data is still intact
+
+			// Start with corrupt files.
+			restartable.check(overwriteAll(restartable.data))
+			restartable.start().expect(c.isDamaged).stop()
+		})
+	}
+}
+
+func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
+	t.Parallel()
+	testkit.NeedRoot(t)
+	f := newServerFixture(t)
+	const command = "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
+		"--admin off --min-free 1MiB"
+	metrics := func(gate *restartable) string {
+		return fetchStatusAndBody(http.MethodGet, "http://"+gate.address+"/metrics", "")
+	}
+
+	// The data directory has no inode count. One of its subdirectories may be a mount point that has one.
+	for _, mountPoint := range []string{".", "files", "resolver"} {
+		t.Run("few inodes in "+mountPoint, func(t *testing.T) {
+			t.Parallel()
+			data := t.TempDir()
+			mountWithInodes(t, data, 0)
+			disk := filepath.Join(data, mountPoint)
+			mountWithInodes(t, disk, 1000)
+			gate := f.restartable(t, command, data)
+			defer gate.start().stop()
+			gate.expect(`200 ok$`)
+
+			filler := filepath.Join(disk, "filler")
+			useInodes(t, filler, 50)
+			gate.expect(`200 ok\nwarning: less than 10% of the inodes`)
+			want := regexp.MustCompile(`(?s)\ndcann_gate_inodes 1000\n.*\ndcann_gate_inodes_free \d\d\n`)
+			if got := metrics(gate); !want.MatchString(got) {
+				t.Errorf("the metrics are\n%s\nwant %s", got, want)
+			}
+
+			gate.check(os.RemoveAll(filler))
+			gate.expect(`200 ok$`)
+		})
+	}
+
+	t.Run("no inode count", func(t *testing.T) {
+		t.Parallel()
+		data := t.TempDir()
+		mountWithInodes(t, data, 0)
+		gate := f.restartable(t, command, data)
+		defer gate.start().stop()
+
+		gate.expect(`200 ok$`)
+		if got := metrics(gate); !strings.Contains(got, "dcann_gate_ready 1") || strings.Contains(got, "dcann_gate_inodes") {
+			t.Errorf("the metrics are\n%s\nwant a ready gate without inode counts", got)
+		}
+	})
+}
+
+// mountWithInodes mounts a small file system. With a count of 0, it has no limit on inodes and reports none.
+func mountWithInodes(t *testing.T, dir string, count int) {
+	t.Helper()
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=32m,mode=0700,nr_inodes=%d", count)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// useInodes creates dir, and empty files in it until only so many inodes are left.
+func useInodes(t *testing.T, dir string, left uint64) {
+	t.Helper()
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	var stat unix.Statfs_t
+	if err := unix.Statfs(dir, &stat); err != nil {
+		t.Fatal(err)
+	}
+
+	for i := range stat.Ffree - left {
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// overwriteAll keeps the names and sizes of all files below dir, and nothing of their content.
+func overwriteAll(dir string) error {
+	return filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || !info.Mode().IsRegular() {
+			return err
+		}
+		return os.WriteFile(path, bytes.Repeat([]byte{'x'}, int(info.Size())), 0o600)
+	})
+}
+
+// restartable is a command of the real binary that can be started again.
+type restartable struct {
+	*testing.T
+	fixture       serverFixture
+	args          []string
+	data, address string
+
+	process *proc.Process
+}
+
+// restartable fills in the upper-case placeholders of a command line.
+func (f serverFixture) restartable(t *testing.T, command, data string) *restartable {
+	p := &restartable{T: t, fixture: f, data: data, address: testkit.Address(t)}
+	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", f.vault, "ALICE", f.alice, "REGISTRY", f.registry)
+	p.args = strings.Fields(values.Replace(command))
+	return p
+}
+
+func (p *restartable) check(err error) {
+	p.Helper()
+	if err != nil {
+		p.Fatal(err)
+	}
+}
+
+func (p *restartable) start() *restartable {
+	p.Helper()
+	cmd := exec.Command("dcann", p.args...)
+	cmd.Dir = p.fixture.dir
+	cmd.Env = []string{"DCANN_REGISTRY=" + p.fixture.registry}
+	p.process = proc.Start(p.T, cmd)
+	return p
+}
+
+// stop expects that SIGTERM ends the program, whatever its disk is like.
+func (p *restartable) stop() {
+	p.Helper()
+	p.process.Signal(syscall.SIGTERM)
+	select {
+	case <-p.process.Done():
+	case <-time.After(waitTimeout):
+		p.Fatalf("the program still runs %v after SIGTERM", waitTimeout)
+	}
+}
+
+// expect waits for an outcome.
+func (p *restartable) expect(outcome string) *restartable {
+	p.Helper()
+	want := regexp.MustCompile(`(?s)^(` + strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data)) + ")")
+	got := ""
+	err := testkit.Poll(p.Context(), waitTimeout, func() error {
+		select {
+		case <-p.process.Done():
+			if got = fmt.Sprintf("exit %d: %s", p.process.Wait(), p.process.Log()); !want.MatchString(got) {
+				p.Errorf("%s: expected %s", got, outcome)
+			}
+		default:
+			if got = fetchStatusAndBody(http.MethodGet, "http://"+p.address+"/readyz", ""); !want.MatchString(got) {
+				return fmt.Errorf("/readyz says %s: expected %s", got, outcome)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		p.Error(err)
+	}
+	return p
+}
+
+// cosign has a witness store the registry's checkpoint.
+func (p *restartable) cosign() {
+	p.Helper()
+	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")
+	got := fetchStatusAndBody(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n")
+	if !strings.HasPrefix(got, "200 ") {
+		p.Fatalf("POST /add-checkpoint: got %s: expected status 200", got)
+	}
+}

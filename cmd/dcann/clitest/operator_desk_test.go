@@ -1,0 +1,56 @@
+package clitest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// The test goes from the clerk's page to the signed decision. Package accreditation tests the page's rules.
+func TestDesk(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		id := a.apply("Seller")
+		a.setStatus(id, "active")
+		a.update(id, "--name", "Buyer")
+		dir := a.file("desk")
+		address := freeAddress(t)
+
+		// The link survives a restart.
+		a.expect(program.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
+		link, stop := startDesk(t, a.registryProxy.URL, dir, address)
+		stop()
+		if again, _ := startDesk(t, a.registryProxy.URL, dir, address); again != link {
+			t.Errorf("the link has changed to %s: expected %s", again, link)
+		}
+
+		// The desk's spreadsheet has undecided rows, so it is no list of approvals.
+		csv := a.writeFile("queue.csv", browse(t, link+"queue.csv", nil, 200, "Buyer"))
+		a.expect(program.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"), csv)
+
+		// approve saves an approval with an answer about the owner, and downloads it.
+		approve := func(owner string) (file string) {
+			page, form := fillIn(t, link, id, "approved", "checked")
+			form.Set("owner", owner)
+			browse(t, page, form, 200, "Approved (1)")
+			return a.writeFile(owner+".json", browse(t, link+"decisions.json", nil, 200, ""))
+		}
+		kept := approve("same")
+		sold := approve("new")
+		a.expect(program.ExitUsage, "add --yes", "sign", "--key", a.key, "--out", a.file("sold.signed"), sold)
+		a.expect(program.ExitOK, "epoch rises to 2", "sign", "--yes", "--key", a.key, "--out", a.file("sold.signed"), sold)
+
+		// The wrong file is submitted. The command in the alarm ends the permissions that the sold company has kept.
+		a.mustRun("sign", "--yes", "--key", a.key, "--out", a.file("kept.signed"), kept)
+		a.mustRun("submit", a.file("kept.signed"))
+		_, command, _ := strings.Cut(browse(t, link, nil, 200, "--epoch 2"), "<code>dcann ")
+		command, _, _ = strings.Cut(command, "</code>")
+		a.mustRun(append(strings.Fields(strings.Replace(command, "KEY_FILE", a.key, 1)), "--yes")...)
+
+		a.expect(program.ExitOK, "active, epoch 2", "org", "show", id)
+		if page := browse(t, link+"refresh", nil, 200, ""); strings.Contains(page, `role="alert"`) {
+			t.Errorf("want no alarm in\n%s", page)
+		}
+	})
+}

@@ -1,0 +1,223 @@
+package clitest
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// accreditedProvider is registerProvider, and accredits it. The domain in the field confirms it, but is not in its record.
+type accreditedProvider struct {
+	registeredProvider
+	domain string
+}
+
+func newAccreditedProvider(t *testing.T) accreditedProvider {
+	p := accreditedProvider{registeredProvider: registerProvider(t)}
+	p.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, p.id) })
+	p.writeFile("safe.pem", textOf(p.accreditation))
+	p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
+	return p
+}
+
+// handIn signs an update for a time after delay, into the file ./NAME.
+func (p accreditedProvider) handIn(name, delay, flags string) {
+	p.t.Helper()
+	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
+	p.runLine(fmt.Sprintf("sign --yes --key ./owner.pem --send-in %s --out ./%s ./%[2]s.json", delay, name)).
+		expect(program.ExitOK, "to the registry's operator")
+}
+
+// approve makes the signed decision ./NAME.signed for the update in ./NAME.
+func (p accreditedProvider) approve(name string) {
+	p.t.Helper()
+	p.runLine(fmt.Sprintf("org accredit --same-owner --unsigned ./%s.decision ./%[1]s", name)).expect(program.ExitOK)
+	p.runLine(fmt.Sprintf("sign --yes --key ./safe.pem --out ./%s.signed ./%[1]s.decision", name)).expect(program.ExitOK)
+}
+
+func (p accreditedProvider) expectShown(parts ...string) {
+	p.t.Helper()
+	p.runLine("org show DID").expect(program.ExitOK, parts...)
+}
+
+func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
+		p.handIn("update", "2m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
+
+		// The checks apply to the new details. The file has come by mail, broken into lines.
+		text := textOf(p.file("update"))
+		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
+		p.runLine("org accredit --same-owner --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
+			"attestor, provider  <- CHANGED", "the domain is confirmed", `looks like that of "Harbour"`)
+		p.runLine("sign --yes --key ./safe.pem --out ./signed ./decision").
+			expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
+		p.expectShown("Vault", "active, epoch 1")
+
+		p.runLine("submit ./signed").expect(program.ExitOK, "waiting until", "accredited  Harb0ur")
+		p.expectShown("Harb0ur", "attestor", p.domain, "active, epoch 1")
+
+		// With the key at hand, one command does it all. This update is a sale, and also retires a key.
+		p.handIn("sale", "6m", "--name Buyer --replace ./new.pem")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --epoch 2 ./sale").expect(program.ExitOK, "accredited  Buyer")
+		p.expectShown("Buyer", "active, epoch 2")
+	})
+}
+
+// Another machine has signed the update, and the operator has sent it. So the organisation's wallet does not know it.
+func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org check DID").expect(program.ExitOK)
+		p.runLine("org update DID --yes --unsigned ./update.json --name Harbour --domain " + p.domain).expect(program.ExitOK)
+		p.runLine("sign --yes --wallet ./offline --key ./owner.pem --send-in 1m --out ./update ./update.json").expect(program.ExitOK)
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --same-owner --wallet ./operator ./update").expect(program.ExitOK)
+
+		code, _, stderr := p.run(t.Context(), "org", "check", p.id)
+		_, advice, _ := strings.Cut(stderr, "type: dcann ")
+		if code != program.ExitRefused || !strings.HasPrefix(advice, "org check") {
+			t.Fatalf("got the exit code %d and %q, want %d and a command that confirms the update", code, stderr, program.ExitRefused)
+		}
+		p.mustRun(strings.Fields(advice)...)
+		p.runLine("org check DID").expect(program.ExitOK)
+
+		p.runLine("org suspend DID").expect(program.ExitUsage, "dcann org status")
+	})
+}
+
+func TestCommandsCheckHandedInUpdate(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("domain", "0", "--domain "+localDomain(t, http.NotFound))
+		p.runLine("org accredit --unsigned ./none ./domain").expect(program.ExitRefused, "status 404", "Nothing is signed")
+		p.runLine("org accredit --unsigned ./none ./domain.json").expect(program.ExitUsage, "is not signed")
+		p.runLine("org accredit --unsigned ./none ./domain DID").expect(program.ExitUsage, "accredit it alone")
+
+		// Each command refuses an update whose time has passed.
+		p.handIn("late", "0", "--name Late")
+		p.approve("late")
+		time.Sleep(11 * time.Minute)
+		p.runLine("org accredit --unsigned ./none ./late").expect(program.ExitRefused, "too late")
+		p.runLine("sign --yes --key ./safe.pem ./late.decision").expect(program.ExitRefused, "too late")
+		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
+		p.expectShown("Vault", "active")
+
+		// Whoever has a signed update can send it without the approval.
+		p.handIn("alone", "0", "--name Other")
+		p.runLine("submit ./alone").expect(program.ExitOK)
+		p.expectShown("Other", "pending")
+	})
+}
+
+// A status that is dated ahead would block a suspension.
+func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "1m", "--name Other")
+		p.runLine("org accredit --same-owner --unsigned ./decision ./update").expect(program.ExitOK)
+		p.runLine("sign --yes --key ./safe.pem --send-in 1h ./decision").expect(program.ExitOK, "--send-in is ignored")
+		p.runLine("sign --yes --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(program.ExitOK)
+		p.runLine("submit ./signed").expect(program.ExitOK, "accredited  Other")
+		p.runLine("org status --yes --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
+	})
+}
+
+func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org update DID --yes --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
+		p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
+
+		p.handIn("update", "0", "--name Other")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --same-owner ./update").
+			expect(program.ExitOK, "WARNING", "status 404", "!the domain is confirmed", "accredited  Other")
+	})
+}
+
+func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		// It has never been accredited.
+		p := registerProvider(t)
+		p.writeFile("safe.pem", textOf(p.accreditation))
+		p.runLine("org update DID --unsigned ./first.json --name Other").expect(program.ExitOK, "!to stay accredited")
+		p.runLine("sign --yes --key ./owner.pem --out ./first ./first.json").expect(program.ExitOK, "is not active now, send it yourself")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./first").
+			expect(program.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
+
+		// It changes its name back.
+		p.runLine("org update DID --yes --key ./owner.pem --name Mistake").expect(program.ExitOK)
+		p.runLine("org update DID --unsigned ./back.json --name Other").expect(program.ExitOK, "!to stay accredited")
+	})
+}
+
+// atTerminal is runLine with a terminal as standard input, at which answer is typed.
+func (p accreditedProvider) atTerminal(answer, line string) commandResult {
+	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
+}
+
+func TestPromptBeforeOutageOrRevocationNamesGentlerWay(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "0", "--name Other")
+		const (
+			rename = "org update DID --key ./owner.pem --name "
+			status = "org status DID --accreditation-key ./safe.pem --status "
+			outage = "ends the organisation's accreditation"
+			final  = "a revocation is final"
+		)
+
+		for line, gentler := range map[string]string{
+			rename + "Other":   "--unsigned",
+			"submit ./update":  "dcann org accredit",
+			status + "revoked": "--status suspended",
+		} {
+			p.atTerminal("no", line).expect(program.ExitRefused, gentler, "nothing was done")
+			p.expectShown("Vault", "active")
+			if files := p.outboxes(); len(files) > 0 {
+				t.Errorf("dcann %s has left %v", line, files)
+			}
+		}
+
+		// The rows build on each other.
+		for _, c := range []struct{ line, says string }{
+			{"org update DID --key ./owner.pem --endpoint https://c.example/", "!" + outage},
+			{rename + "Other", outage},
+			{rename + "Vault", "!" + outage}, // it is pending, and becomes active
+			{rename + "Other --yes", "!yes/no"},
+			{status + "suspended", "!" + final},
+			{status + "revoked", final},
+		} {
+			p.atTerminal("yes", c.line).expect(program.ExitOK, c.says)
+		}
+		p.expectShown("Other", "revoked")
+	})
+}
+
+func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		again := func(flags string) commandResult {
+			time.Sleep(time.Second) // within one second, the same create is signed
+			return p.runLine("org create --rotation ./owner.pem --sign-key ./old.pem --name Vault --role provider " + flags)
+		}
+		const same = "--endpoint https://a.example/,https://b.example/"
+
+		p.runLine("org update DID --yes --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		if got := again(same).expect(program.ExitOK, "registered already", "!pending").stdout; got != p.id {
+			t.Errorf("the second create prints %s: expected %s", got, p.id)
+		}
+		if listed := p.mustRun("org", "list"); strings.Count(listed, "did:") != 1 {
+			t.Errorf("expected one organisation in\n%s", listed)
+		}
+
+		// Another record is another organisation, and a revoked one must be able to register anew.
+		again("--endpoint https://d.example/").expect(program.ExitOK, "pending", "!"+p.id)
+		p.runLine("org status DID --accreditation-key ./safe.pem --yes --status revoked").expect(program.ExitOK)
+		again(same).expect(program.ExitOK, "pending", "!"+p.id)
+	})
+}

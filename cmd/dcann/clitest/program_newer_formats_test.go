@@ -1,0 +1,78 @@
+package clitest
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// errorOfParse drops the first result of a call.
+func errorOfParse[T any](_ T, err error) error { return err }
+
+// Input with a higher version must be reported as coming from a newer release. Malformed input must not.
+func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
+	key := testkit.Key()
+	for name, read := range map[string]func(text string) error{
+		"bundle": func(text string) error { return errorOfParse(proof.ParseBundle([]byte(text))) },
+		"zone":   func(text string) error { return errorOfParse(federation.ParseCountries([]byte(text))) },
+		"proposal": func(text string) error {
+			return errorOfParse(board.ParseProposal([]byte(`{"countries":` + text + `}`)))
+		},
+		"policy": func(text string) error {
+			signed, err := jws.Sign(key, string(key.Public().Multikey()), registry.TypPolicy, []byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return errorOfParse(registry.ParseSignedPolicy([]byte(signed.Compact())))
+		},
+	} {
+		// Version 2 is newer, also after an unknown member. An unknown member in version 1, or a quoted version, is malformed.
+		for text, newer := range map[string]bool{`{"v":2}`: true, `{"more":[1],"v":2}`: true, `{"v":1,"more":1}`: false, `{"v":"2"}`: false} {
+			expectNewer(t, name+" "+text, read(text), newer)
+		}
+	}
+
+	// The first byte of a leaf of the Merkle log is its version.
+	for version, newer := range map[byte]bool{2: true, 0: false} {
+		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
+	}
+
+	// backup verifies an archive that has only a first line, and a header with its length and checksum.
+	backup := func(magic, header string) error {
+		sum := sha256.Sum256([]byte(header))
+		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)
+		return errorOfParse(archive.Verify(bytes.NewReader(append(b, sum[:]...))))
+	}
+
+	expectNewer(t, "backup 2", backup("dcann archive 2\n", "{}"), true)
+	expectNewer(t, "backup 10", backup("dcann archive 10\n", "{}"), true)
+	expectNewer(t, "backup with a new member", backup("dcann archive 1\n", `{"more":1}`), true)
+	expectNewer(t, "no backup", backup("dcann archive x\n", "{}"), false)
+}
+
+// expectNewer expects an error. If newer is set, it must blame a newer release and not damage; otherwise no newer
+// release.
+func expectNewer(t *testing.T, name string, err error, newer bool) {
+	t.Helper()
+	if err == nil {
+		t.Errorf("%s is accepted: expected a refusal", name)
+		return
+	}
+
+	blamesRelease := strings.Contains(err.Error(), "newer release")
+	blamesDamage := strings.Contains(err.Error(), "damaged")
+	if blamesRelease != newer || newer && blamesDamage {
+		t.Errorf("%s: %v: expected a refusal that names a newer release: %t", name, err, newer)
+	}
+}

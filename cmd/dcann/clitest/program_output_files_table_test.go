@@ -1,0 +1,150 @@
+package clitest
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// directWriters has the files, or directories, that may write without Session.Write, by reason.
+var directWriters = map[string]string{
+	"it is the rule": "program/target.go",
+	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
+		"cli/lists/run.go cli/lists/spool.go",
+	"it edits a file that it has parsed": "commands/keycmd/seal.go",
+	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
+	"the program chooses the names": "apps/companycmd/fetch_once.go " +
+		"apps/gatecmd/restore.go commands/benchcmd/store.go " +
+		"commands/zonecmd/zone.go",
+	"it opens the console": "program/keyring_env.go",
+}
+
+var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
+	`(WriteFile|WriteVia|Replace|Create|OpenFile|Rename|RenameToNew|Remove|RemoveAll|Truncate|CopyFS|Save|Begin|Adopt)$|^bolt\.Open$`)
+
+// directWrites returns the functions in a source file that write, replace or delete a file.
+func directWrites(t *testing.T, source string) (found []string) {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for n := range ast.Preorder(file) {
+		if selector, ok := n.(*ast.SelectorExpr); ok {
+			pkg, _ := selector.X.(*ast.Ident)
+			name := pkg.String() + "." + selector.Sel.Name
+			if writingCall.MatchString(name) && name != "outfile.Replace" { // that is a constant
+				found = append(found, name)
+			}
+		}
+	}
+	return found
+}
+
+func TestNoCommandWritesAFileDirectly(t *testing.T) {
+	t.Parallel()
+	const planted = `package planted; func run(out string) { write := durable.Replace; os.WriteFile(out, nil, 0o600) }`
+	if found := directWrites(t, planted); len(found) != 2 {
+		t.Errorf("in a planted command, found only %q", found)
+	}
+
+	var allowed []string
+	for _, files := range directWriters {
+		allowed = append(allowed, strings.Fields(files)...)
+	}
+	err := fs.WalkDir(os.DirFS("../internal"), ".", func(name string, _ fs.DirEntry, err error) error {
+		exempt := slices.Contains(allowed, name) || slices.Contains(allowed, path.Dir(name)+"/")
+		if err != nil || exempt || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		if found := directWrites(t, textOf("../internal/"+name)); found != nil {
+			t.Errorf("%s uses %q: declare a program.Target, and call Session.Write", name, found)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// targetsOf returns the kinds of the output paths of a command, by flag. The last argument has the key "".
+func targetsOf(c *cobra.Command) map[string]program.Target {
+	targets := map[string]program.Target{}
+	if kind := c.Annotations[cli.TargetArgument]; kind != "" {
+		targets[""] = program.Target(kind)
+	}
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if kind := program.TargetOf(f); kind != "" {
+			targets[f.Name] = kind
+		}
+	})
+	return targets
+}
+
+// Each command with an output path must be in writers, so that a new one cannot escape the tests.
+func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
+	t.Parallel()
+	commands := documentedCommands()
+	var known []*cobra.Command
+	for _, w := range writers {
+		c, _, _ := commands[0].Find(strings.Fields(w.line))
+		known = append(known, c)
+	}
+
+	for _, c := range commands[1:] {
+		for flag, kind := range targetsOf(c) {
+			sharedCode := kind == program.ReadyFile || kind == program.MetricsFile || flag == "rehearse"
+			if !sharedCode && !slices.Contains(known, c) {
+				t.Errorf("%s has an output path: add it to writers", c.CommandPath())
+			}
+		}
+	}
+}
+
+func TestNoOutputPathReplacesAKeyOrASheet(t *testing.T) {
+	t.Parallel()
+	p := newPerson(t, "http://127.0.0.1:1")
+	p.mustRun("key", "new", "--out", p.file("key.pem"))
+	secrets := []string{p.file("key.pem"), p.writeFile("sheet.txt", "dcann-recovery-1\n# The recovery sheet\n")}
+
+	checked := 0
+	for _, c := range documentedCommands()[1:] {
+		for flag, kind := range targetsOf(c) {
+			if kind == program.Download || kind == program.Resumed || kind == program.Backup { // these need a server to get that far
+				continue
+			}
+			line := strings.Fields(c.CommandPath())[1:]
+			for c.Args != nil && flag != "" && c.Args(c, line[strings.Count(c.CommandPath(), " "):]) != nil && len(line) < 6 {
+				line = append(line, "argument")
+			}
+			if flag != "" {
+				line = append(line, "--"+flag)
+			}
+
+			for _, secret := range secrets {
+				p.expectExit(program.ExitUsage, "is never written over", append(line, secret)...)
+			}
+			if kind.Check("-") != nil {
+				p.expectExit(program.ExitUsage, "cannot go to standard output", append(line, "-")...)
+			}
+			checked++
+		}
+	}
+	if checked < 40 {
+		t.Errorf("only %d output paths are declared", checked)
+	}
+}

@@ -1,0 +1,78 @@
+package clitest
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/root"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+)
+
+// Every path setting of every server rejects an unexpanded ~ or $. Otherwise "data: ~/registry" would create a
+// directory named ~, and the node would bootstrap a second registry in it.
+func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "settings.yaml")
+	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
+	tried := 0
+
+	// try gives one setting a path with ~ or $. Successive calls rotate through the forms, and through flag, variable and
+	// file.
+	try := func(words []string, f *pflag.Flag, prefix string) {
+		tried++
+		value := prefix + forms[tried%len(forms)]
+		var text string
+		var env []string
+		args := slices.Concat(words, []string{"--config", file})
+		switch tried % 3 {
+		case 0:
+			args = append(args, "--"+f.Name+"="+value)
+		case 1:
+			env = []string{program.VariablesOf(f)[0] + "=" + value}
+		default:
+			text = fmt.Sprintf("%s: %q\n", f.Name, value)
+		}
+
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var output strings.Builder
+		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &output, env)
+		if code != program.ExitUsage || !strings.Contains(output.String(), "is not expanded") {
+			t.Errorf("%v with %s %s: exit code %d, %s: expected a usage error about the unexpanded path",
+				words, f.Name, value, code, &output)
+		}
+	}
+
+	var visit func(c *cobra.Command)
+	visit = func(c *cobra.Command) {
+		for _, below := range c.Commands() {
+			visit(below)
+		}
+		if c.Flags().Lookup("shutdown-grace") == nil { // no server
+			return
+		}
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			// A flag's annotation says that it holds a path. The path of a key or a socket follows a prefix.
+			for mark, prefix := range map[string]string{settings.IsPath: "", settings.IsKey: "sign-1=", settings.IsSocket: "unix:"} {
+				if _, marked := f.Annotations[mark]; marked {
+					try(strings.Fields(c.CommandPath())[1:], f, prefix)
+				}
+			}
+		})
+	}
+
+	visit(root.NewCommand(&program.Session{}))
+	if tried < 70 {
+		t.Errorf("found %d settings with paths: expected those of ten servers", tried)
+	}
+}

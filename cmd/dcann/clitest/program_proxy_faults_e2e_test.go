@@ -1,0 +1,209 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+var allFaults = flag.Bool("all-faults", false, "give each request of each command all nine faults of a proxy")
+
+// A schedule chooses the rules for a command, from the requests that it makes without a fault.
+type schedule func(requests []string) []faultproxy.Rule
+
+// oneFault takes the faults in turn, each for one of a command's writes, or else for its last request.
+func oneFault() schedule {
+	random := rand.New(rand.NewPCG(1, 2))
+	turn := 0
+	return func(requests []string) []faultproxy.Rule {
+		turn++
+		rule := faultproxy.Rule{Fault: faultproxy.Faults[turn%len(faultproxy.Faults)], Skip: len(requests) - 1, Lasting: turn%2 == 0}
+		for _, i := range random.Perm(len(requests)) {
+			if isWrite(requests[i]) {
+				rule.Skip = i
+			}
+		}
+		return []faultproxy.Rule{rule}
+	}
+}
+
+// everyFault gives each request each fault. Every other one begins an outage.
+func everyFault(requests []string) (rules []faultproxy.Rule) {
+	for skip := range requests {
+		for i, fault := range faultproxy.Faults {
+			rules = append(rules, faultproxy.Rule{Fault: fault, Skip: skip, Lasting: (skip+i)%2 == 0})
+		}
+	}
+	return rules
+}
+
+// everyRequest gives each request six faults, and one of the other three in turn.
+func everyRequest(requests []string) []faultproxy.Rule {
+	others := []string{"204", "json", "cut"}
+	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
+		return !*allFaults && slices.Contains(others, r.Fault.Name) && r.Fault.Name != others[(len(requests)+r.Skip)%len(others)]
+	})
+}
+
+// runActions runs all actions of the tables, in the order of their names.
+func (f *proxyFixture) runActions(choose schedule, tables ...actionTable) {
+	for _, table := range tables {
+		for _, name := range slices.Sorted(maps.Keys(table)) {
+			f.runAction(name, table[name], choose)
+		}
+	}
+}
+
+// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so
+// the retry of a failed attempt is used for the next rule. The action is set up again after it has succeeded, after a
+// write has lost its response, or if the retry skips the request that the rule is for.
+func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
+	tr := actionTrial{fixture: f, name: name, action: prepare(f)}
+	tr.baseline = f.try(tr.action, faultproxy.Rule{})
+	tr.validate(tr.baseline)
+	if len(tr.baseline.requests) == 0 {
+		f.t.Errorf("%s sent no request to a gate: expected at least one", name)
+		return
+	}
+
+	rules := choose(tr.baseline.requests)
+	setups := 0
+	for _, rule := range rules {
+		var got outcome
+		if tr.failed != nil {
+			got = tr.repeatWith(rule)
+			tr.validate(got)
+		}
+		if !got.hit {
+			setups++
+			tr.reset(prepare)
+			got = f.try(tr.action, rule)
+			tr.validate(got)
+		}
+
+		if !got.hit && isVirtual() { // in real time, the first run may have had to repeat a request
+			f.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
+		}
+		if rule.Fault.Lost && isWrite(tr.baseline.requests[rule.Skip]) {
+			tr.finish()
+		}
+	}
+
+	tr.finish()
+	f.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), setups)
+}
+
+// repeatWith retries the action with a fault. rule.Skip is an index into the baseline's requests. A retry may skip some
+// of those, so the request is identified by its call site.
+func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
+	site := tr.baseline.sites[rule.Skip]
+	earlier := tr.baseline.sites[:rule.Skip]
+	rule.Skip = 0
+	for _, other := range earlier {
+		if other == site {
+			rule.Skip++
+		}
+	}
+	return tr.fixture.tryAt(tr.action, rule, &site)
+}
+
+// Whichever of its requests the proxy disturbs, a command must either really succeed, or exit as unavailable and succeed on
+// a retry. actionTrial.validate in fixture_proxy_trial_test.go checks that.
+func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
+	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
+		for _, name := range slices.Sorted(maps.Keys(table)) {
+			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name is in paths, which some flags split at commas
+				inBubble(t, func(t *testing.T) { newProxyFixture(t, nil).runAction(name, table[name], everyRequest) })
+			})
+		}
+	}
+}
+
+// If a proxy strips the headers that identify a gate, the wallet must check the form of each response, and read its
+// writes back.
+func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := newProxyFixture(t, func(p *faultproxy.Proxy, gate http.Handler) string {
+			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				answer := httptest.NewRecorder()
+				gate.ServeHTTP(answer, r)
+				answer.Header().Del(vault.HeaderGate)
+				answer.Header().Del("Content-Security-Policy")
+				sendWithBody(w, answer, answer.Body.Bytes())
+			})))
+			t.Cleanup(s.Close)
+			return s.Listener.Addr().String()
+		})
+
+		for _, name := range []string{"vault put", "vault get", "vault ls", "vault rm", "vault rm, a strand", "vault undelete", "owed"} {
+			f.runAction(name, holderActions[name], func(requests []string) []faultproxy.Rule {
+				// Keep only the faults that look like a success (2xx), and only at the command's last three requests.
+				return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
+					return r.Fault.Status/100 != 2 || r.Skip < len(requests)-3
+				})
+			})
+		}
+	})
+}
+
+func TestNoFalseSuccessBehindNginx(t *testing.T) {
+	t.Parallel()
+	f := newProxyFixture(t, nginxFrontend(t))
+	f.runActions(oneFault(), holderActions, companyActions)
+	for _, name := range []string{"grant revoke", "vault put", "vault get", "vault rm"} {
+		f.runAction(name, holderActions[name], everyFault)
+	}
+}
+
+// nginxFrontend lets the commands talk to nginx. A handler between nginx and the gate tells it when to answer by itself.
+func nginxFrontend(t *testing.T) frontend {
+	return func(p *faultproxy.Proxy, gate http.Handler) string {
+		between := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fault, met := p.Take(r)
+			if !met {
+				gate.ServeHTTP(w, r)
+				return
+			}
+			if fault.Lost {
+				gate.ServeHTTP(httptest.NewRecorder(), r)
+			}
+			w.Header().Set("X-Accel-Redirect", "/fault/"+fault.Name)
+		}))
+		t.Cleanup(between.Close)
+
+		address := "127.0.0.1:" + testkit.Port(t)
+		pages := t.TempDir()
+		var locations strings.Builder
+		for _, fault := range faultproxy.Faults {
+			handle := fmt.Sprint("return ", fault.Status)
+			switch fault.Status {
+			case 0:
+				handle = "return 444" // nginx hangs up
+			case http.StatusFound:
+				handle += " /maintenance"
+			case http.StatusOK: // a static file has an ETag, like a gate's
+				writeText(t, filepath.Join(pages, fault.Name), fault.Body)
+				handle = fmt.Sprintf("default_type %q; alias %q", fault.Type, filepath.Join(pages, fault.Name))
+			}
+			fmt.Fprintf(&locations, "location = /fault/%s { internal; %s; }\n", fault.Name, handle)
+		}
+
+		storagetest.NginxProxy(t, address,
+			fmt.Sprintf("server { listen %s; %s location / { proxy_pass %s; } }", address, &locations, between.URL))
+		return address
+	}
+}

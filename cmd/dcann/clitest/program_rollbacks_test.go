@@ -1,0 +1,222 @@
+package clitest
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const willHold = "will be held"
+
+// plantDrillFile adds what a copy of a server's disk would write now, after further writes. Only its name is read.
+func plantDrillFile(t *testing.T, like string) {
+	time.Sleep(time.Minute)
+	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))
+	name = regexp.MustCompile(`Z(-\w{12})-\d+\.backup`).ReplaceAllString(name, "Z$1-99999.backup")
+	name = regexp.MustCompile(`\d+(-\w+-\d+\.journal)`).ReplaceAllString(name, "99999$1")
+	writeText(t, filepath.Join(filepath.Dir(like), name), "")
+	time.Sleep(time.Minute)
+}
+
+func checkDrillHoldsNothing(t *testing.T, name string) {
+	c := newRealCountry(t)
+	s := c.server(name)
+	s.addSetting("backup-recipients: none")
+	s.start()
+	backUp := func() { c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config) }
+	backUp()
+	plantDrillFile(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // at a gate, that is a piece of the journal
+
+	for range 2 {
+		s.stop()
+		c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
+		s.start()
+		backUp()
+	}
+}
+
+// The backup's name is dated in a period in which the server does not run.
+func checkFastJobClockHoldsNothing(t *testing.T, name string) {
+	c := newRealCountry(t)
+	s := c.server(name)
+	s.addSetting("backup-recipients: none")
+	c.clockOffset = time.Minute
+
+	for range 2 {
+		s.start()
+		c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config)
+		s.stop()
+		time.Sleep(2 * time.Minute)
+		c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
+	}
+}
+
+func TestFastJobClockHoldsNoServer(t *testing.T) {
+	t.Parallel()
+	for name := range backupWords {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) { checkFastJobClockHoldsNothing(t, name) })
+		})
+	}
+}
+
+// Only the timer knows the directory, so the server starts.
+func checkBackupNoticesNodeRollback(t *testing.T, _ string) {
+	for _, job := range []string{"--keep 1", "--changes"} {
+		c := newRealCountry(t)
+		s := c.node
+		dir := t.TempDir()
+		backUp := func(flags string) commandResult {
+			return c.resultOf("backup --config %s --dir %s --min-free 0 --recipient none %s", s.config, dir, flags)
+		}
+		id := c.runLine("passport create --rotation ./owner.pem")
+		c.runLine("--retry 1m prove %s", id)
+		backUp("").expect(program.ExitOK)
+		s.stop()
+		rollBack := snapshot(t, s.data)
+
+		s.start()
+		c.runLine("passport create --rotation ./sign.pem")
+		backUp("--changes").expect(program.ExitOK)
+		s.stop()
+		rollBack()
+
+		s.start()
+		for range 5 { // each adds Raft entries, so the node passes the index of its backup
+			c.resultOf("cluster check --config %s", s.config)
+		}
+		files := rogue.Must(filepath.Glob(dir + "/*"))
+		backUp(job).expect(program.ExitRefused, "later writes")
+		if now := rogue.Must(filepath.Glob(dir + "/*")); !slices.Equal(now, files) {
+			t.Errorf("%s: the directory has %q, want %q", job, now, files)
+		}
+		c.resultOf("--retry 0s prove %s", id).expect(program.ExitUnavailable, "later writes")
+		c.resultOf("--retry 0s passport create --rotation ./log.pem").expect(program.ExitUnavailable, "later writes")
+		s.stop()
+		c.resultOf("config check %s", s.config).expect(program.ExitOK, willHold)
+	}
+}
+
+func checkBackupNoticesGateRollback(t *testing.T, _ string) {
+	g := newBackedUpGate(t)
+	g.backUp("--min-free 0")
+	g.stop(syscall.SIGTERM)
+	rollBack := snapshot(t, g.file("data"))
+	g.start()
+	g.revokeAndBackUp()
+	g.stop(syscall.SIGTERM)
+
+	for _, job := range []func(){
+		func() { g.backUp("--journal --min-free 0") },
+		func() { g.expectGate(program.ExitRefused, "no backup was made", "backup", "--min-free", "0") },
+	} {
+		rollBack()
+		g.start("--backup-dir", g.file("unmounted"))
+		job()
+		g.alice.expectShopRead(g.grant, vault.Unavailable)
+		g.stop(syscall.SIGTERM)
+	}
+}
+
+func checkConnectorRollback(t *testing.T, _ string)              { rollBackConnector(t, true) }
+func checkBackupNoticesConnectorRollback(t *testing.T, _ string) { rollBackConnector(t, false) }
+
+func rollBackConnector(t *testing.T, seesBackups bool) {
+	c := newRealCountry(t)
+	s := c.server("connector")
+	s.addSetting("backup-recipients: none")
+	backUp := func() commandResult {
+		return c.resultOf("connector backup --config %s --min-free 0 --retry 1m", s.config)
+	}
+	expectStatus := func(want int) {
+		t.Helper()
+		time.Sleep(10 * time.Second)
+		for _, setting := range []string{"http", "api"} {
+			address := regexp.MustCompile(`(?m)^` + setting + `: (.*)`).FindStringSubmatch(textOf(s.config))[1]
+			err := getWithToken("http://"+address+"/unknown", "")
+			if isHeld := err != nil && strings.HasPrefix(err.Error(), "503"); isHeld != (want == http.StatusServiceUnavailable) {
+				t.Errorf("%s responds with %v, want %d", setting, err, want)
+			}
+		}
+	}
+
+	s.start()
+	backUp().expect(program.ExitOK)
+	s.stop()
+	rollBack := snapshot(t, s.data)
+	s.start()
+	backUp().expect(program.ExitOK)
+	s.stop()
+	s.start()
+	expectStatus(http.StatusNotFound)
+	s.stop()
+
+	rollBack()
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, willHold)
+	if seesBackups {
+		s.start()
+		expectStatus(http.StatusServiceUnavailable)
+	} else {
+		s.start("--backup-dir=")
+		expectStatus(http.StatusNotFound)
+	}
+	refusal := backUp().expect(program.ExitRefused, "no backup was made", "connector restore")
+	s.stop()
+
+	s.start("--backup-dir=") // it remembers
+	expectStatus(http.StatusServiceUnavailable)
+	s.stop()
+
+	c.resultOf("connector --config %s --accept-loss 2999-01-01T00:00:00Z", s.config).expect(program.ExitUsage, "in the future")
+	s.start(strings.Fields(acceptLoss.FindString(refusal.stderr))...)
+	expectStatus(http.StatusNotFound)
+	s.stop()
+	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
+	s.start()
+	backUp().expect(program.ExitOK)
+}
+
+// A timer of the last release has moved each unencrypted backup away, or has encrypted it in place.
+func checkTimerSurvivesUpgrade(t *testing.T, name string) {
+	c := newRealCountry(t)
+	s := c.server(name)
+	s.start()
+	s.stop()
+	c.check(os.RemoveAll(filepath.Join(s.data, lastbackup.RunsFile)))
+	c.check(lastbackup.Open(s.data).Set(time.Now()))
+
+	for range 2 {
+		s.start()
+		for _, flags := range []string{"--min-free 0 --dir " + t.TempDir(), "--to " + t.TempDir() + "/nightly"} {
+			c.resultOf("%s --config %s --retry 1m %s", backupWords[name], s.config, flags).
+				expect(program.ExitRefused, "is stored, but it is not encrypted")
+		}
+		s.stop()
+	}
+
+	s.start()
+	jobs := []string{"--min-free 0", "--min-free 0", "--to " + s.backups + "/nightly"}
+	if incremental, ok := incrementalFlags[name]; ok {
+		jobs = append(jobs, "--min-free 0 "+incremental)
+	}
+	for _, flags := range jobs {
+		time.Sleep(time.Second)
+		c.resultOf("%s --config %s --retry 1m %s", backupWords[name], s.config, flags).
+			expect(program.ExitRefused, "is stored, but it is not encrypted")
+
+		for _, file := range rogue.Must(filepath.Glob(s.backups + "/*")) { // only the names are read
+			c.check(os.Rename(file, strings.TrimSuffix(file, ".age")+".age"))
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package clitest
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// TestGateContract provokes every successful response in the OpenAPI file from a real gate. The fixture f is also the HTTP
+// transport, and validates each response against that file.
+func TestGateContract(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "") // with the default data directory
+		f.start()
+		ctx := t.Context()
+		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+
+		// Routes that need no token.
+		text, err := os.ReadFile(gateOpenAPI)
+		if _, served := f.get(f, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
+			t.Errorf("the gate serves %d bytes: expected the %d of %s (%v)", len(served), len(text), gateOpenAPI, err)
+		}
+
+		f.get(f, gateIssuer+"dcann/livez")
+		f.get(f, gateIssuer+"dcann/readyz")
+		if status, _ := f.get(f, gateIssuer+f.path+"/a.txt"); status != http.StatusUnauthorized {
+			t.Errorf("status %d without a token: expected 401", status)
+		}
+
+		// Whole, partial and conditional reads.
+		name := c.mustDepositGrant()
+		c.expectShopRead(name, "") // no refusal: the read succeeds
+		token, err := c.Token(ctx)
+		f.check(err)
+		for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {
+			r, _ := http.NewRequest(http.MethodGet, gateIssuer+f.path+"/a.txt", nil)
+			r.Header = http.Header{header: {value}, "Authorization": {"Bearer " + token.AccessToken}}
+			answer, err := f.RoundTrip(r)
+			f.check(err)
+			answer.Body.Close()
+		}
+
+		// Writes, deleted versions and moves.
+		_, err = c.shopSession(name).Append(ctx, f.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
+		f.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, f.path, "a.txt")))
+		deleted, err := c.Deleted(ctx)
+		f.check(err)
+		version, err := c.GetDeleted(ctx, deleted[0].ID)
+		f.check(err)
+		f.check(version.Body.Close())
+		_, err = c.Move(ctx, "purchases", vault.PlaceRequest{Path: f.path, To: vault.End{Provider: f.shop, Path: "s/next"}})
+		f.check(err)
+		f.check(c.Undelete(ctx, deleted[0].ID))
+		_, err = c.Files(ctx, f.path)
+		f.check(err)
+
+		// Grants and receipts.
+		f.check(c.confirm(name))
+		_, err = c.Revoke(ctx, name)
+		f.check(err)
+		c.expectShopRead(name, grant.Revoked)
+		for _, err := range c.Receipts(ctx, "") {
+			f.check(err)
+		}
+
+		_, err = c.Gate.As(c.shop, vault.ScopeGrantee).News(ctx, "")
+		f.check(err)
+		f.check(c.DeletePlace(ctx, "purchases", f.path))
+
+		f.contract.CheckAllSeen()
+	})
+}
+
+// TestGateContractHasEveryReason compares the reasons in the OpenAPI file, and their statuses, with the code.
+func TestGateContractHasEveryReason(t *testing.T) {
+	t.Parallel()
+
+	// Both map a reason to its HTTP status: want from the constants in the source, and got from the OpenAPI file.
+	want := map[string]string{}
+	got := map[string]string{}
+	for _, file := range []string{"../../../registry/grant/errors.go", "../../../registry/vault/problem.go"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range regexp.MustCompile(`Reason = "(.+?)"`).FindAllStringSubmatch(string(text), -1) {
+			if r := grant.Reason(m[1]); r != vault.Unreachable && r != vault.WrongGate { // only the client gives these
+				want[m[1]] = strconv.Itoa(vault.StatusOf(r))
+			}
+		}
+	}
+
+	schema, _ := readGateContract(t).At("#/components/schemas/Reason/then")
+	for _, group := range schema["oneOf"].([]any) {
+		for _, reason := range group.(map[string]any)["enum"].([]any) {
+			got[reason.(string)] = group.(map[string]any)["title"].(string)
+		}
+	}
+
+	if !maps.Equal(got, want) {
+		t.Errorf("%s has\n%v\nthe code has\n%v", gateOpenAPI, got, want)
+	}
+}

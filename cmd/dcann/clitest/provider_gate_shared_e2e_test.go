@@ -1,0 +1,66 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// TestGateMovesToSharedStores restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
+// them. It is not parallel, because the secrets are in the environment.
+func TestGateMovesToSharedStores(t *testing.T) {
+	endpoint := storagetest.S3(t)
+	database := storagetest.Postgres(t)(t)
+	t.Setenv("PGPASSWORD", storagetest.Password)
+	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
+		"--bucket-endpoint", endpoint}
+
+	f := newGateFixture(t, "")                           // with the default data directory
+	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
+		f.expectGate(program.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
+	}
+
+	// Back up a gate on local stores, with one file and one grant.
+	f.start()
+	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+	name := c.mustDepositGrant()
+	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
+	f.stop(syscall.SIGTERM)
+
+	// The shared stores are refused while the local database has data.
+	f.expectGate(program.ExitUsage, "gate.db has some", shared...)
+	f.check(os.RemoveAll(f.file("data")))
+	f.expectGate(program.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)
+
+	// Start the first of two gates, the "sibling". Clients talk to the gate whose addresses are in f.ready.
+	f.start(append(shared, "--data", f.file("sibling"), "--revocations", f.file("sibling.revocations"), "--admin", "off")...)
+	sibling := f.ready.Load()
+	c.expectShopRead(name, "") // no refusal: the read succeeds
+	shop := c.shopSession(name)
+	_, err := c.readFile(shop, "a.txt") // so the shop has a token from the sibling
+	f.check(err)
+
+	// A revocation at one gate must take effect at the other.
+	f.start(shared...)
+	f.expectGate(program.ExitOK, "with the content of files", "backup", "--to", f.file("second"))
+	_, err = c.Revoke(t.Context(), name)
+	f.check(err)
+	f.ready.Store(sibling)
+	if _, err := c.readFile(shop, "a.txt"); grant.ReasonOf(err) != grant.Revoked {
+		t.Errorf("at the other gate, after the revocation: %v: expected %v", err, grant.Revoked)
+	}
+
+	// A restore with the sibling's journal, which lacks the revocation, pauses the grant.
+	f.expectGate(program.ExitOK, `"paused": 1`, "restore", "--data", f.file("third"), "--revocations", f.file("sibling.revocations"),
+		"-o", "json", f.file("second"))
+	if strings.Contains(f.log(), storagetest.Password) {
+		t.Error("the gates' log contains the storage password")
+	}
+}
