@@ -37,10 +37,9 @@ func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 		return nil, err
 	}
 	s.sh.vars["club_admin"] = "unix:" + filepath.Join(short, "admin")
-	p := s.servers.newProcess("club", "coalition", "--coalition", s.sh.vars["club"], "--http", free[0],
+	p := s.servers.newFollower("club", "coalition", "--coalition", s.sh.vars["club"], "--http", free[0],
 		"--sign-key", s.sh.path("club-sign.pem"), "--questions", s.sh.path("savings.json"), "--class", "AgeRange,FinancialStatus",
-		"--data", s.sh.path("club"), "--ready-file", s.sh.path("club.ready"))
-	p.args = append(p.args, "--admin", s.sh.vars["club_admin"])
+		"--data", s.sh.path("club"), "--ready-file", s.sh.path("club.ready"), "--admin", s.sh.vars["club_admin"])
 	s.servers.fleet.others = append(s.servers.fleet.others, p)
 	if err := start(ctx, p); err != nil {
 		os.RemoveAll(short)
