@@ -55,11 +55,13 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	expectOutput(t, nil, restore+f.file("a"), program.ExitOK, "restored the backup")
 	expectOutput(t, nil, restore+f.file("a"), program.ExitRefused, "this store has been used")
 
-	// Both connectors on the shared database must have the keys from the backup.
-	for _, name := range []string{"a", "b"} {
-		if got, _ := start(name, "--store "+database); got != keys {
-			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)
-		}
+	// The backup's keys may have leaked, so the connectors on the shared database must agree on new ones.
+	first, _ := start("a", "--store "+database)
+	if first == keys {
+		t.Errorf("the restored connector publishes the keys of the backup, %s: expected new ones", keys)
+	}
+	if second, _ := start("b", "--store "+database); second != first {
+		t.Errorf("the second connector publishes %s: expected the keys of the first, %s", second, first)
 	}
 	backup("b")
 }

@@ -47,8 +47,10 @@ func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, fl
 	t.Helper()
 
 	ready := filepath.Join(t.TempDir(), "ready")
-	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off",
-		"--ready-file", ready, "--min-free", "1048576"}
+	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off", "--ready-file", ready}
+	if !slices.Contains(flags, "--min-free") {
+		args = append(args, "--min-free", "1048576")
+	}
 	cmd := exec.Command(launcher[0], slices.Concat(launcher[1:], args, flags)...)
 	cmd.Stderr = stderr
 	p.Process = proc.Start(t, cmd)
