@@ -183,6 +183,9 @@ func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
 	u.Remembers = k.Store != ""
 	u.Data = s.Service.Data
 	u.Reads = append([]string{file}, Reads(s.Flags)...)
+	if dir := s.Flags.Lookup("backup-dir"); dir != nil {
+		u.Backups = dir.Value.String()
+	}
 	u.Addresses = append(u.Addresses, s.Service.HTTP, s.Org.Monitor)
 	if k.Secrets {
 		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"

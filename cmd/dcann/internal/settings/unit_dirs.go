@@ -17,6 +17,7 @@ type Needs struct {
 	Data      string   // the directory that is the server's alone
 	Writes    []string // other directories that it writes to, and that others may use too
 	Reads     []string // the files that its command line and its configuration name
+	Backups   string   // its backup-dir, which it lists at its start to notice a rollback
 	Addresses []string // that it listens on
 }
 

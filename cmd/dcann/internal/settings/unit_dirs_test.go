@@ -78,6 +78,11 @@ func TestUnitClaimsOnlyItsOwnDirectories(t *testing.T) {
 			has:   "^Inacc.*=-/var/lib/dcann-gate$",
 			lacks: "^Inacc.*/var/lib/dcann$",
 		},
+		"own backups": {
+			needs: Needs{Data: "/d", Backups: "/var/backups/dcann"},
+			has:   "^Inacc.*=-/var/backups/dcann-gate$",
+			lacks: "/var/backups/dcann$",
+		},
 		"own key in /etc/dcann": {
 			needs: Needs{Data: "/d", Reads: []string{"/etc/dcann/key.pem"}},
 			has:   "^Inacc.*checkpoint",

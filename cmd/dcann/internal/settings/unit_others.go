@@ -29,7 +29,7 @@ func (u Unit) defaultUser() string {
 
 // hidden returns the paths in packageFiles that the server does not use. Servers with one user could read them otherwise.
 func (n Needs) hidden() []string {
-	used := slices.Concat([]string{n.Data}, n.Writes, n.Reads)
+	used := slices.Concat([]string{n.Data, n.Backups}, n.Writes, n.Reads)
 	for _, path := range used {
 		if target, err := filepath.EvalSymlinks(path); err == nil {
 			used = append(used, target)
