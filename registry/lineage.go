@@ -100,7 +100,7 @@ func (v Verified) Next() Lineage { return v.next }
 // Undone returns the operations that a recover took off the stack, oldest first.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
-// Check judges op against the lineage l of its record, in the order given in registry/DESIGN.md from status 421 on. l is nil
+// Check judges op against the lineage l of its record, in the order given in registry/FORMAT.md from status 421 on. l is nil
 // if there is no such record. ParseOperation has checked the form before. The caller must also look for op
 // among the known operations (status 200), after CheckHome and before Check. Check does no I/O except through
 // env.

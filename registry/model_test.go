@@ -65,7 +65,7 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 	return ""
 }
 
-// validate makes the checks in the order given in registry/DESIGN.md, for an operation that was not accepted before. It returns
+// validate makes the checks in the order given in registry/FORMAT.md, for an operation that was not accepted before. It returns
 // the kind of the refusal, or "".
 func (m *model) validate(r *modelRecord, op *modelOp, now Millis) Kind {
 	switch {

@@ -55,7 +55,7 @@ type Operation struct {
 // ParseOperation checks the size, form and signature of an SD-JWT <JWS>~<disclosure>~…~ (RFC 9901). This is
 // the expensive part of a write, so call it before taking any lock. It does no I/O.
 //
-// A bad signature is not an error of ParseOperation. In the order given in registry/DESIGN.md other refusals come first, so
+// A bad signature is not an error of ParseOperation. In the order given in registry/FORMAT.md other refusals come first, so
 // Lineage.Check reports it later. The error's kind is TooLarge or Invalid.
 func ParseOperation(raw []byte) (*Operation, error) { return parseOperation(raw, parseMultikey) }
 

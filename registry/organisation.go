@@ -54,7 +54,7 @@ type StatusEnv struct {
 	Named func(OpID) (seq uint64, r *Record, err error)
 }
 
-// Check judges s in the order given in registry/DESIGN.md and returns the accreditation after it. The caller must look for s
+// Check judges s in the order given in registry/FORMAT.md and returns the accreditation after it. The caller must look for s
 // among the known statements first. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden,
 // BadSignature or Invalid. Another error of env.Named is returned as it is.
 func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, error) {

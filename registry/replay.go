@@ -109,7 +109,7 @@ func (r *Replay) Parse(raw []byte) (*Operation, error) {
 	})
 }
 
-// Apply judges op in the order given in registry/DESIGN.md and appends it. now is the registry time of the entry, which must
+// Apply judges op in the order given in registry/FORMAT.md and appends it. now is the registry time of the entry, which must
 // never fall from call to call. After an error nothing has changed. The error's kind is one that
 // Lineage.Check lists.
 func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {

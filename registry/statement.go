@@ -171,7 +171,7 @@ type AcceptanceEnv struct {
 	Signature      error // result of Acceptance.Verify; nil if the proposer has verified it
 }
 
-// Check judges a against s, the last state of the strand, in the order given in registry/DESIGN.md. It returns the state
+// Check judges a against s, the last state of the strand, in the order given in registry/FORMAT.md. It returns the state
 // after a. s is nil if there was no statement yet.
 //
 // The digests of a passport are public, but not which of them is a granted strand, or where it is.
