@@ -39,10 +39,10 @@ func TestCreationsByNetwork(t *testing.T) {
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 			c.CreationsPerHour = 2
 			c.CreationsByNetwork = []lookup.NetworkLimit{
-				{netip.MustParsePrefix("192.0.2.0/24"), 4},
-				{netip.MustParsePrefix("192.0.2.128/25"), 1},
-				{netip.MustParsePrefix("2001:db8:1::/48"), 3},
-				{netip.MustParsePrefix("2001:db8:1::7/128"), -1},
+				{Network: netip.MustParsePrefix("192.0.2.0/24"), PerHour: 4},
+				{Network: netip.MustParsePrefix("192.0.2.128/25"), PerHour: 1},
+				{Network: netip.MustParsePrefix("2001:db8:1::/48"), PerHour: 3},
+				{Network: netip.MustParsePrefix("2001:db8:1::7/128"), PerHour: -1},
 			}
 		}})
 

@@ -51,7 +51,7 @@ func TestSubmit(t *testing.T) {
 	})
 }
 
-// TestWriteRefusals checks every refusal of registry/DESIGN.md and its status. If two refusals apply, the first one
+// TestWriteRefusals checks every refusal of registry/FORMAT.md and its status. If two refusals apply, the first one
 // counts.
 func TestWriteRefusals(t *testing.T) {
 	t.Parallel()
