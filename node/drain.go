@@ -15,10 +15,8 @@ const handOverEvery = time.Second
 // delay, because no load balancer sends it requests.
 func (n *Node) runDrain(ctx context.Context) {
 	var delay time.Duration
-	select {
-	case <-n.ready:
+	if n.mayGetRequests() {
 		delay = n.config.ShutdownDelay
-	default:
 	}
 
 	var work sync.WaitGroup
@@ -30,6 +28,18 @@ func (n *Node) runDrain(ctx context.Context) {
 		work.Go(func() { n.avoidLeading(ctx) })
 	}
 	n.drain.Run(ctx, delay, n.log)
+}
+
+// mayGetRequests reports whether a load balancer may have found the node ready.
+// /readyz passes a moment before announceReady ends.
+func (n *Node) mayGetRequests() (ready bool) {
+	select {
+	case <-n.ready:
+		return true
+	default:
+	}
+	n.withSession(func(s *session) { ready = n.conditions(s).Err() == nil })
+	return ready
 }
 
 // avoidLeading hands leadership over if this node has or gets it before ctx is done. Closing the cluster does so too, but it

@@ -1,0 +1,66 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// heldAnnouncement is a log that keeps a node from announcing that it is ready until the node stops.
+type heldAnnouncement struct {
+	slog.Handler
+	stopping chan struct{}
+	drained  atomic.Bool
+}
+
+func (h *heldAnnouncement) Handle(ctx context.Context, r slog.Record) error {
+	switch r.Message {
+	case "ready":
+		<-h.stopping
+	case "draining: /readyz fails, and the port closes after the delay":
+		h.drained.Store(true)
+	case "stopping":
+		close(h.stopping)
+	}
+	return h.Handler.Handle(ctx, r)
+}
+
+// A load balancer follows /readyz, which passes before the node has written its marker and announced itself.
+func TestNodeDrainsOnceItsProbeHasPassed(t *testing.T) {
+	t.Parallel()
+	log := &heldAnnouncement{Handler: slog.NewTextHandler(t.Output(), nil), stopping: make(chan struct{})}
+	config := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20,
+		ShutdownDelay: time.Millisecond}
+	n, err := Open(t.Context(), config, "test", slog.New(log))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	ended := make(chan error, 1)
+	go func() { ended <- n.Run(ctx) }()
+	testkit.Until(t, testkit.Condition("/readyz passes", func() bool {
+		res, err := http.Get(n.URL() + wire.PathReady)
+		if err != nil {
+			return false
+		}
+		defer res.Body.Close()
+		return res.StatusCode == http.StatusOK
+	}))
+
+	stop()
+	if err := <-ended; err != nil {
+		t.Fatal(err)
+	}
+	if !log.drained.Load() {
+		t.Error("the node closed its port without the shutdown delay")
+	}
+}
