@@ -29,7 +29,8 @@ func (s *site) commandJobs() []job {
 func (s *site) commandJob(name string, lines ...string) job {
 	return job{"dcann " + name, func(ctx context.Context, p *passport) (total time.Duration, err error) {
 		for _, line := range lines {
-			cmd := s.command(p.expand(line + " --wallet $NAME"))
+			cmd := s.command(p.expand(line))
+			cmd.Env = append(cmd.Env, "DCANN_WALLET="+p.name)
 			if _, err := proc.Check(ctx, cmd); err != nil {
 				return 0, err
 			}
