@@ -87,7 +87,7 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 	}
 }
 
-// Each refusal is read in both forms: as a problem document, and as the text that servers and commands of 0.20.0 use.
+// Each refusal is read in both forms: as a problem document, and as the text of a listener's own limits.
 func TestRefusalReachesEveryClient(t *testing.T) {
 	for _, c := range []struct {
 		err         error
@@ -109,12 +109,12 @@ func TestRefusalReachesEveryClient(t *testing.T) {
 
 			w := httptest.NewRecorder()
 			refusing(c.err).ServeHTTP(w, httptest.NewRequest("POST", "/", nil))
-			if w.Code != c.status || w.Body.String() != c.text+"\n" || !wire.IsMediaType(w.Header().Get("Content-Type"), "text/plain") {
+			if w.Code != c.status || !wire.IsMediaType(w.Header().Get("Content-Type"), wire.TypeProblem) {
 				t.Errorf("%s: without Accept, got %d, %v and %q", c.text, w.Code, w.Header(), w.Body)
 			}
 
-			old := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.text, c.status) })
-			err = serve(t, 0, old).Call(t.Context(), "POST", "/", nil, nil)
+			plain := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.text, c.status) })
+			err = serve(t, 0, plain).Call(t.Context(), "POST", "/", nil, nil)
 			if err.Error() != c.text || registry.KindOf(err) != c.plain {
 				t.Errorf("%s: as text, got %v, of kind %s", c.text, err, registry.KindOf(err))
 			}

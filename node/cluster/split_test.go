@@ -38,18 +38,14 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 		}{
 			"a node that was reset":       {startup.HelloRequest{}, false},
 			"a node that has rejoined":    {startup.HelloRequest{HasRun: true, Term: n1.Status().Term}, false},
-			"a node with an unknown term": {startup.HelloRequest{HasRun: true}, true},
+			"a node with an unknown term": {startup.HelloRequest{HasRun: true}, false},
+			"a node that was left behind": {startup.HelloRequest{HasRun: true, Term: 2}, true},
 		} {
 			if got := n1.others.DetectSplit("n2", test.hello); got != test.split {
 				t.Errorf("a hello from %s shows a split: got %t, want %t", sender, got, test.split)
 			}
 		}
 
-		n1.data.Reaches.Note(map[string]startup.Reach{"n2": n1.data.OwnReach()})
-		n1.data.Reaches.All(n1.raft.Members())
-		if n1.others.DetectSplit("n2", startup.HelloRequest{HasRun: true}) {
-			t.Error("a node with an unknown term that rejoined and was removed shows a split")
-		}
 	})
 }
 

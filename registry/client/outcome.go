@@ -28,7 +28,7 @@ func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(
 }
 
 // provesNotStored reports whether the error of a request that was sent is a refusal. A timeout, a lost connection and a proxy's
-// page prove nothing. Neither does a node's 503 without a cause, which is all that 0.20.0 sends.
+// page prove nothing. Neither does a 503 without a cause.
 func provesNotStored(err error) bool {
 	why := cause.Of(err)
 	_, unanswered := errors.AsType[noAnswer](err)

@@ -60,7 +60,7 @@ func TestWriteThatAnyTryMayHaveStoredHasUnknownOutcome(t *testing.T) {
 		"lost connection":               {dropConnection, limited, "outcome-unknown"},
 		"timeout":                       {neverAnswer, noLeader, "outcome-unknown"},
 		"proxy's page":                  {gateway, noLeader, "outcome-unknown"},
-		"node of 0.20.0":                {refuseWith(registry.Unavailable), noLeader, "outcome-unknown"},
+		"no cause":                      {refuseWith(registry.Unavailable), noLeader, "outcome-unknown"},
 		"internal error":                {refuseWith(registry.Internal), noLeader, "outcome-unknown"},
 		"success that cannot be read":   {garbled, noLeader, "outcome-unknown"},
 		"no leader, then a rate limit":  {noLeader, limited, "rate-limit"},

@@ -82,18 +82,6 @@ func (s *Store) Lead(ctx context.Context, name string, work func(context.Context
 	}
 }
 
-// LastLease returns when the last lease on the rows ends or has ended. It is zero if they were never shared.
-func LastLease(ctx context.Context, rows storage.Rows) (until time.Time, _ error) {
-	err := inspect(ctx, rows, func(t *tx) {
-		walk(ctx, t, leases, func(r row[lease]) {
-			if r.value.Until.After(until) {
-				until = r.value.Until
-			}
-		})
-	})
-	return until, err
-}
-
 // hold runs work until a lease renewal fails. It cancels work at least a third of leaseTime before the lease expires.
 func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -2,7 +2,6 @@ package clitest
 
 import (
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -185,38 +183,4 @@ func rollBackConnector(t *testing.T, seesBackups bool) {
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
 	s.start()
 	backUp().expect(program.ExitOK)
-}
-
-// A timer of the last release has moved each unencrypted backup away, or has encrypted it in place.
-func checkTimerSurvivesUpgrade(t *testing.T, name string) {
-	c := newRealCountry(t)
-	s := c.server(name)
-	s.start()
-	s.stop()
-	c.check(os.RemoveAll(filepath.Join(s.data, lastbackup.RunsFile)))
-	c.check(lastbackup.Open(s.data).Set(time.Now()))
-
-	for range 2 {
-		s.start()
-		for _, flags := range []string{"--min-free 0 --dir " + t.TempDir(), "--to " + t.TempDir() + "/nightly"} {
-			c.resultOf("%s --config %s --retry 1m %s", backupWords[name], s.config, flags).
-				expect(program.ExitRefused, "is stored, but it is not encrypted")
-		}
-		s.stop()
-	}
-
-	s.start()
-	jobs := []string{"--min-free 0", "--min-free 0", "--to " + s.backups + "/nightly"}
-	if incremental, ok := incrementalFlags[name]; ok {
-		jobs = append(jobs, "--min-free 0 "+incremental)
-	}
-	for _, flags := range jobs {
-		time.Sleep(time.Second)
-		c.resultOf("%s --config %s --retry 1m %s", backupWords[name], s.config, flags).
-			expect(program.ExitRefused, "is stored, but it is not encrypted")
-
-		for _, file := range rogue.Must(filepath.Glob(s.backups + "/*")) { // only the names are read
-			c.check(os.Rename(file, strings.TrimSuffix(file, ".age")+".age"))
-		}
-	}
 }

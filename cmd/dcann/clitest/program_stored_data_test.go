@@ -24,7 +24,7 @@ import (
 type dataRules struct {
 	BackupsAreEncrypted, NamedRestoreBringsChanges, RestoreRevivesNoSecret, RollbackIsNoticed, LossIsNoticed dataRule
 
-	TimerSurvivesUpgrade, DrillHoldsNothing, BackupNoticesRollback dataRule
+	DrillHoldsNothing, BackupNoticesRollback dataRule
 }
 
 type dataRule struct {
@@ -35,24 +35,22 @@ type dataRule struct {
 var (
 	encrypts      = dataRule{test: checkBackupsAreEncrypted}
 	noticesLoss   = dataRule{test: checkLossIsNoticed}
-	keepsTimer    = dataRule{test: checkTimerSurvivesUpgrade}
 	ignoresDrill  = dataRule{test: checkDrillHoldsNothing}
 	hasNoBackups  = dataRule{exempt: "it has no backups"}
 	onlyPublic    = dataRule{exempt: "it stores only what it can fetch again"}
-	withoutBackup = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss,
-		hasNoBackups, hasNoBackups, hasNoBackups}
-	withoutData = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
+	withoutBackup = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss, hasNoBackups, hasNoBackups}
+	withoutData   = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
 )
 
 var rulesByServer = map[string]dataRules{
 	"node": {encrypts, dataRule{test: checkNamedNodeRestore}, dataRule{exempt: "its keys are files, which no backup has"},
 		dataRule{test: checkNodeRollback}, dataRule{test: checkRebuiltNodeWaits},
-		keepsTimer, ignoresDrill, dataRule{test: checkBackupNoticesNodeRollback}},
+		ignoresDrill, dataRule{test: checkBackupNoticesNodeRollback}},
 	"gate": {encrypts, dataRule{test: checkNamedGateRestore}, dataRule{test: checkGateSecretIsNew},
-		dataRule{test: checkGateRollback}, noticesLoss, keepsTimer, ignoresDrill, dataRule{test: checkBackupNoticesGateRollback}},
+		dataRule{test: checkGateRollback}, noticesLoss, ignoresDrill, dataRule{test: checkBackupNoticesGateRollback}},
 	"connector": {encrypts, dataRule{exempt: "it has only full backups"}, dataRule{test: checkLoginKeysAreNew},
 		dataRule{test: checkConnectorRollback}, noticesLoss,
-		keepsTimer, ignoresDrill, dataRule{test: checkBackupNoticesConnectorRollback}},
+		ignoresDrill, dataRule{test: checkBackupNoticesConnectorRollback}},
 	"attestor": withoutBackup, "coalition": withoutBackup, "witness": withoutBackup, "auditor": withoutBackup,
 	"resolver": withoutData, "wallet": withoutData, "keeper": withoutData,
 }
@@ -108,30 +106,24 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	}
 	files := func() []string { return rogue.Must(filepath.Glob(s.backups + "/*")) }
 
-	// Encrypted files do not excuse a plain one.
+	// Earlier files, encrypted or not, do not excuse a plain one.
 	backUp("--min-free 0 --recipient "+newRecipient(t)).expect(program.ExitOK, ".age")
-	encrypted := files()
+	backUp("--min-free 0 --recipient none").expect(program.ExitOK)
+	backUp("--recipient none --to " + s.backups + "/day-0.backup").expect(program.ExitOK)
+	earlier := files()
 	for _, flags := range append([]string{"--to " + s.backups + "/day-1.backup"}, jobs...) {
 		if r := backUp(flags).expect(program.ExitUsage, "nothing was written", "age-keygen", "none"); r.stdout != "" {
 			t.Errorf("%s: a refused backup has printed %d bytes", flags, len(r.stdout))
 		}
 	}
-	if !slices.Equal(files(), encrypted) {
-		t.Errorf("after the refusals, the directory has %q, want %q", files(), encrypted)
+	if !slices.Equal(files(), earlier) {
+		t.Errorf("after the refusals, the directory has %q, want %q", files(), earlier)
 	}
 
-	// A timer that has written plain files continues, and fails afterwards.
-	backUp("--min-free 0 --recipient none").expect(program.ExitOK)
-	backUp("--recipient none --to " + s.backups + "/day-1.backup").expect(program.ExitOK)
-	for _, flags := range append(jobs, "--to "+s.backups+"/day-2.backup") {
-		before := len(files())
-		backUp(flags).expect(program.ExitRefused, "is stored, but it is not encrypted", "age-keygen", "none")
-		if len(files()) <= before {
-			t.Errorf("%s: no file was written", flags)
-		}
-	}
+	// The server has made backups, so its operator must learn before an upgrade that they stop.
+	c.resultOf("config check %s", s.config).expect(program.ExitUsage, "backup-recipients is not set", "age-keygen", "none")
 
-	// So does a pipeline, whose last command would otherwise store an empty backup without an error.
+	// A pipeline gets its backup, because its last command would otherwise store an empty one without an error.
 	piped := backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
 	c.runLine("backup show %s", c.writeFile("piped.backup", piped.stdout))
 

@@ -59,7 +59,7 @@ func TestRunsRememberBackupsOfEarlierRelease(t *testing.T) {
 
 		OpenRuns(data).Note("timeline", 1)
 		runs := OpenRuns(data)
-		if runs.Comparison().Inherited != inherited || runs.Excuses(made) != inherited || runs.Excuses(made.Add(time.Second)) {
+		if runs.Excuses(made) != inherited || runs.Excuses(made.Add(time.Second)) {
 			t.Errorf("inherited is %v, but the record is %+v", inherited, runs.stored)
 		}
 	}

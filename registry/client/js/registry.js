@@ -173,15 +173,14 @@ export class Registry {
    * The disclosures of all strands that the registry stores of a passport, for a rotation key in force. Take
    * country from a verified history: a registry that claimed another could show the request there. Nothing
    * proves that the list is complete or current, so compare the digests with a verified record. With the
-   * option earlier, those that a recovery could bring back follow, if the node's release can show them.
+   * option earlier, those that a recovery could bring back follow.
    */
   async privateStrands(id, country, key, { earlier, ...options } = {}) {
     const info = await this.info(options)
     if (info.country !== country) throw new Error(`this is the registry of ${info.country}: expected that of ${country}`)
     const { jws } = await signText(key, 'dcann-ask+jwt', { v: 1, iss: id, aud: country, iat: this.now() })
     const ask = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: jws, member: 'id' }
-    const read = async (query) => (await this.#read(`/v1/records/${id}/private`, { ...options, ...ask, query })).json()
-    const shown = await read({ earlier }).catch((error) => (earlier && error.kind === 'invalid' ? read() : Promise.reject(error)))
+    const shown = await (await this.#read(`/v1/records/${id}/private`, { ...options, ...ask, query: { earlier } })).json()
     const texts = [...(shown.strands ?? []).map((s) => s.disclosure), ...(shown.earlier ?? [])]
     return Promise.all(texts.map((text) => readDisclosure(text)))
   }
@@ -331,7 +330,7 @@ export class Registry {
   async #strandWithUnsignedEndpoint(strands, policy, options) {
     const providers = new Map()
     for (const strand of strands) {
-      const urls = [strand.endpoint ?? [], strand.endpoints ?? []].flat() // a node of 0.20.0 sends both
+      const urls = strand.endpoints ?? []
       if (urls.length === 0) continue
 
       if (!providers.has(strand.provider)) {

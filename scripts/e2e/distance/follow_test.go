@@ -3,17 +3,11 @@
 package distance
 
 import (
-	"flag"
 	"time"
 )
 
-var follow = flag.Bool("follow", true, "also run a resolver that follows the countries; releases before 0.15.0 cannot")
-
 // addFollower adds a resolver that follows all countries. It has the same jobs as the plain one.
 func (r *run) addFollower() {
-	if !*follow {
-		return
-	}
 	r.follower = r.Site("company").StartResolver("--follow xa,xb,xc")
 	r.addServer(r.follower)
 	r.addForStrangers("the follower looks up", r.load.lookups, r.follower.Shows)
@@ -22,9 +16,6 @@ func (r *run) addFollower() {
 // cachedChanges removes a key and suspends a provider. The follower must show both while the plain resolver still gives its
 // cached answers. Those were fetched first, so expiry cannot explain the difference.
 func (r *run) cachedChanges() {
-	if r.follower == nil {
-		return
-	}
 	c := r.Countries[2]
 	provider := c.NewProvider("doomed")
 	person := c.NewPeople(1, provider)[0]
@@ -47,9 +38,6 @@ func (r *run) cachedChanges() {
 // unchangedAnswers looks up a person whom both resolvers have last seen before the quiet minute. Only the plain resolver may
 // ask the registry, and both answers must be recent. No other server has reason to ask xc for a record.
 func (r *run) unchangedAnswers(quietSince time.Time) {
-	if r.follower == nil {
-		return
-	}
 	c := r.Countries[2]
 	person := r.people[2][0]
 

@@ -73,10 +73,7 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	s.startShop(t, l, company)
 	v.expect("new keys", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
 
-	// The previous release's shops never end a session.
-	if s.recipes == e2e.Root() {
-		v.endSessions()
-	}
+	v.endSessions()
 	s.shell(t, "rm -r grants")
 }
 

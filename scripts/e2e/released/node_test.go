@@ -240,16 +240,14 @@ func TestMixedClusterReportsSameCauses(t *testing.T) {
 	s.Serve("xa/n3")
 	s.AwaitHealthy(urls)
 
-	// A node of each release waits to join. The members of both releases refuse it. A refusal by 0.20.0 has no code, so today's
-	// node names that member without a cause.
+	// A node of each release waits to join. The members of both releases refuse it.
 	const unknown = " (it does not know this node as a member)"
-	want := []string{"n1" + unknown + ", n2" + unknown, "n2" + unknown}
 	for i, program := range programs {
 		s.Program = program
 		public := s.Address()
 		s.Run("cluster init --dir xa --add n%d=%s,%s", i+4, s.Address(), public)
 		s.Serve(fmt.Sprintf("xa/n%d", i+4))
-		s.awaitCause("http://"+public, want[i])
+		s.awaitCause("http://"+public, "n1"+unknown+", n2"+unknown)
 	}
 
 	s.StopServer("xa/n3", syscall.SIGKILL)

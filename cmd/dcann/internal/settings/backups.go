@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/s3"
@@ -94,19 +95,24 @@ func (b BackupSettings) ServerOptions() s3.Options {
 // WillHold begins the warning for a server that is behind its backups.
 const WillHold = "the server will be held at its next start: "
 
-// Forecast returns a Warning if the backups of a server in this country will fail, or nil. That is no error, because the timers
-// may have further flags.
-func (b BackupSettings) Forecast(country registry.Country) error {
+// Forecast says whether the backups of a server with this country and data directory will fail. That is an error if the server has
+// made backups, because its timers may have been writing unencrypted files. Otherwise it is a Warning: no timer may exist yet.
+func (b BackupSettings) Forecast(country registry.Country, data string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):
 		return nil
 	case s3.IsURL(b.Dir):
 		return Warning("backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
 			"Each backup without --recipient fails: add an age public key to backup-recipients")
-	case len(b.Recipients) == 0 && backups.NeedsEncryption(country):
-		return Warning("backup-recipients is not set, so each backup without --recipient fails: " + backups.EncryptionAdvice)
+	case len(b.Recipients) > 0 || !backups.NeedsEncryption(country):
+		return nil
 	}
-	return nil
+
+	const fails = "backup-recipients is not set, so each backup without --recipient fails: " + backups.EncryptionAdvice
+	if lastbackup.Open(data).Seconds() > 0 {
+		return errors.New(fails + ". If your timers pass --recipient, put the same key into the setting")
+	}
+	return Warning(fails)
 }
 
 // Check returns what is wrong with the settings and the files that they name. It asks nobody.

@@ -87,7 +87,7 @@ func (s *Settings) problems() []error {
 		all = append(all, s.loadOrganisation()...)
 	}
 	if s.kind.Backups {
-		all = append(all, s.Backups.Forecast(s.Organisation().Country()))
+		all = append(all, s.Backups.Forecast(s.Organisation().Country(), s.Service.Data))
 	}
 
 	for _, warning := range s.Warnings {

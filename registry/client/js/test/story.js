@@ -58,7 +58,6 @@ async function refusesFalseEndpoints(id) {
   for (const lie of [
     { endpoints: ['https://other.example/s/8f3c/'] },
     { endpoints: ['https://vault.example/s/9/'] },
-    { endpoint: 'https://other.example/s/8f3c/' },
   ]) {
     registry.record = async () => ({ ...honest, strands: [{ ...honest.strands[0], ...lie }] })
     const outcome = await registry.verified(id).catch((error) => error.message)

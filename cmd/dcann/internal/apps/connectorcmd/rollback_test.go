@@ -2,7 +2,6 @@ package connectorcmd
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -58,11 +57,6 @@ func (s backedUpStore) backUp(by *rollbackCheck) {
 	s.addFile(by)
 }
 
-// releaseLease does what a connector of any release does to a shared store when it stops.
-func (s backedUpStore) releaseLease() {
-	s.put("lease/news", fmt.Appendf(nil, `{"holder":"other","until":%q}`, time.Now().Format(time.RFC3339Nano)))
-}
-
 func (s backedUpStore) snapshot() (rollBack func()) {
 	saved := map[string][]byte{}
 	rogue.Must(0, s.rows.View(s.t.Context(), func(r storage.Reader) error {
@@ -78,71 +72,26 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 	}
 }
 
-// During a rolling upgrade, a connector of the earlier release makes backups that the shared store does not record.
-func TestSharedStoreIsComparedOnlyAfterUpgradedConnectorBacksUp(t *testing.T) {
-	for _, row := range []struct {
-		name, store     string
-		hasBackedUp     bool // before its upgrade
-		storeHasBackups bool // by another upgraded connector
-		wantHeld        bool
-	}{
-		{name: "local store", wantHeld: true},
-		{name: "shared store", store: "postgres:"},
-		{name: "shared store, own backups", store: "postgres:", hasBackedUp: true, wantHeld: true},
-		{name: "shared store, recorded backups", store: "postgres:", storeHasBackups: true, wantHeld: true},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				s := newBackedUpStore(t, row.store)
-				data := t.TempDir()
-				if row.hasBackedUp {
-					rogue.Must(0, lastbackup.Open(data).Set(time.Now()))
-				}
-				if row.storeHasBackups {
-					s.start(t.TempDir()).noteBackup(t.Context(), time.Now())
-				}
-				first := s.start(data)
-
-				time.Sleep(time.Hour)
-				s.addFile(first)
-				if err := s.start(data).err(); (err != nil) != row.wantHeld {
-					t.Errorf("after a backup that the store has not recorded: %v, want held: %v", err, row.wantHeld)
-				}
-				if err := s.start(t.TempDir()).err(); err != nil {
-					t.Errorf("a connector on a new machine is held: %v", err)
-				}
-			})
-		})
-	}
-}
-
-func TestBackupOfEarlierReleaseHoldsOnlyRolledBackStore(t *testing.T) {
+func TestSharedStoreIsHeldOnlyBehindBackups(t *testing.T) {
 	for _, row := range []struct {
 		name                string
 		lostOwn, lostOthers bool // the backups that the store is rolled back behind
-		otherRunsOn, isHeld bool
+		isHeld              bool
 	}{
 		{name: "healthy"},
-		{name: "healthy, the other runs on", otherRunsOn: true},
 		{name: "behind the other's backup", lostOthers: true, isHeld: true},
 		{name: "behind its own backup", lostOwn: true, isHeld: true},
-		{name: "behind its own backup, the other runs on", lostOwn: true, otherRunsOn: true, isHeld: true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newBackedUpStore(t, "postgres:")
 				data := t.TempDir()
-				upgraded := s.start(data)
-				s.backUp(upgraded)
-				s.releaseLease()
+				own, other := s.start(data), s.start(t.TempDir())
+				s.backUp(own)
 				loseOwn := s.snapshot()
-				s.backUp(upgraded)
-				s.releaseLease()
+				s.backUp(own)
 				loseOthers := s.snapshot()
-
-				time.Sleep(time.Hour)
-				s.addFile(upgraded)
-				s.releaseLease() // in the second of its backup
+				s.backUp(other)
 
 				if row.lostOwn {
 					loseOwn()
@@ -151,13 +100,13 @@ func TestBackupOfEarlierReleaseHoldsOnlyRolledBackStore(t *testing.T) {
 					loseOthers()
 				}
 				for range 2 {
-					if row.otherRunsOn {
-						time.Sleep(time.Hour)
-						s.releaseLease()
-					}
+
 					if err := s.start(data).err(); (err != nil) != row.isHeld {
 						t.Errorf("got %v, want held: %v", err, row.isHeld)
 					}
+				}
+				if err := s.start(t.TempDir()).err(); err != nil {
+					t.Errorf("a connector on a new machine is held: %v", err)
 				}
 			})
 		})

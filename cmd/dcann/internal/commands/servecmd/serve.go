@@ -113,7 +113,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 // its operator, although no setting says so.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
-	all := append(c.CheckFiles(), s.Backups.Forecast(c.RegistryCountry()))
+	all := append(c.CheckFiles(), s.Backups.Forecast(c.RegistryCountry(), c.Data))
 	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.WaitsForFounding() {
 		warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
 		if c.Admin == node.AdminOff {
