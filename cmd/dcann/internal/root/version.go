@@ -13,7 +13,7 @@ import (
 )
 
 // release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
-const release = "0.21.0"
+const release = "0.22.0"
 
 // version is what the packager of a release has set, or empty.
 var version string
