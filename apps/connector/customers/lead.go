@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
