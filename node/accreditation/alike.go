@@ -68,14 +68,8 @@ func keysOf(e *Entry) []string {
 func plainName(name string) string {
 	name = strings.Map(asLatin, names.Fold(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some shapes
 	words := strings.FieldsFunc(strings.ReplaceAll(name, ".", ""), func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) })
-	for len(words) > 1 && slices.Contains(legalForms, words[len(words)-1]) {
-		words = words[:len(words)-1]
-	}
-	return strings.Join(words, "")
+	return strings.Join(names.WithoutLegalForm(words), "")
 }
-
-var legalForms = strings.Fields("ab ag aps as bv co company corp corporation eg ev gbr gmbh inc kft kg limited llc llp ltd " +
-	"nv ohg oy plc sa sarl sas se sl spa srl sro ug")
 
 // shapes gives one spelling to Latin letters and digits that look alike.
 var shapes = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")

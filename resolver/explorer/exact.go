@@ -66,11 +66,11 @@ func withOtherArticle(typed string) string {
 	return "the " + nameStart(typed)
 }
 
-// sameName compares whole names, without their article, full stops and commas.
+// sameName compares whole names, without their article, legal form, full stops and commas.
 func sameName(a, b string) bool {
 	plain := func(name string) string {
 		words := strings.Fields(strings.NewReplacer(".", "", ",", " ").Replace(names.Fold(name)))
-		return strings.TrimPrefix(strings.Join(words, " "), "the ")
+		return strings.TrimPrefix(strings.Join(names.WithoutLegalForm(words), " "), "the ")
 	}
 	return plain(a) == plain(b)
 }

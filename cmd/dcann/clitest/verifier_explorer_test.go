@@ -151,7 +151,7 @@ func TestExplorerFindsOrganisationsAsPeopleTypeThem(t *testing.T) {
 			a.setStatus(faraway, status)
 			a.setStatus(mary, status)
 			a.mustRun("prove", mary)
-			for _, typed := range []string{"Faraway Vault Ltd", "the faraway vault ltd", "bücher.example", "https://www.Bücher.example/shop",
+			for _, typed := range []string{"Faraway Vault Ltd", "Faraway Vault", "the faraway vault ltd", "bücher.example", "https://www.Bücher.example/shop",
 				"LEI " + lei, "lei: " + strings.ToLower(lei)} {
 				a.explore(typed, "The Faraway Vault Ltd.", "!St. Mary")
 			}
@@ -159,7 +159,7 @@ func TestExplorerFindsOrganisationsAsPeopleTypeThem(t *testing.T) {
 				a.explore(typed, "!No results", "!Faraway")
 			}
 			if status == "active" {
-				a.explore("Faraway", "The Faraway Vault Ltd.")
+				a.explore("Faraway", "The Faraway Vault Ltd.", "To find a suspended or revoked organisation")
 			}
 		}
 
@@ -183,9 +183,11 @@ func TestExplorerShowsChangesThatAreNotFinal(t *testing.T) {
 
 		a.mustRun("key", "new", "--out", a.file("strong.pem"))
 		passport := a.mustRun("passport", "create", "--rotation", a.file("strong.pem"), "--rotation", a.file("org.pem"))
+		a.mustRun("prove", passport)
+		a.explore(passport, "Status active", "!This passport is")
 		a.mustRun("passport", "deactivate", "--key", a.file("org.pem"), "--yes", passport)
 		a.mustRun("prove", passport)
-		a.explore(passport, "Its owner can undo this until")
+		a.explore(passport, "This passport is deactivated.", "Its owner can undo this until")
 	})
 }
 

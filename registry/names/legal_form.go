@@ -1,0 +1,18 @@
+package names
+
+import (
+	"slices"
+	"strings"
+)
+
+var legalForms = strings.Fields("ab ag aps as bv co company corp corporation eg ev gbr gmbh inc kft kg limited llc llp ltd " +
+	"nv ohg oy plc sa sarl sas se sl spa srl sro ug")
+
+// WithoutLegalForm returns the words of a name without those at its end, such as "ltd", that people often leave out. The words
+// must be folded, and have no full stops.
+func WithoutLegalForm(words []string) []string {
+	for len(words) > 1 && slices.Contains(legalForms, words[len(words)-1]) {
+		words = words[:len(words)-1]
+	}
+	return words
+}
