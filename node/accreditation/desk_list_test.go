@@ -2,13 +2,16 @@ package accreditation_test
 
 import (
 	"fmt"
+	"html"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/registry"
 )
 
 // slowList is a proxy that makes a small registry list its organisations like a large one: slowly, and in many pages.
@@ -143,5 +146,25 @@ func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 		c.apply("Falcon")
 		browse(t, link+"queue.csv", nil, 200, "Falcon")
 		list.expectScans(t, "after a refresh and two downloads", 5)
+	})
+}
+
+func TestDeskPagesSkipNothingWhileColleagueDecides(t *testing.T) {
+	inCountry(t, func(t *testing.T, c *country) {
+		var ids []registry.ID
+		for i := range 52 {
+			ids = append(ids, c.apply(fmt.Sprintf("Firm %02d", i)))
+			time.Sleep(time.Second) // virtual: the list is sorted by time
+		}
+		link, _ := c.startDesk(c.url, t.TempDir())
+		first := browse(t, link, nil, 200, "Firm 49")
+		more := regexp.MustCompile(`href="./([^"]*)" rel="next"`).FindStringSubmatch(first)[1]
+
+		page, form := fillIn(t, link, ids[0], "declined", "no papers")
+		browse(t, page, form, 200, "Declined (1)")
+
+		second := browse(t, link+html.UnescapeString(more), nil, 200, "")
+		expectMatch(t, second, `(?s)Firm 50.*Firm 51`)
+		expectNoText(t, second, "Firm 49", `rel="next"`)
 	})
 }

@@ -124,9 +124,15 @@ func TestDeskKeepsTypedNote(t *testing.T) {
 
 		form.Del("check")
 		proxy.down.Store(true)
-		browse(t, page, form, 503, shown)
+		expectMatch(t, browse(t, page, form, 503, shown), `(?s)Evergreen.*Your decision: <b>Decline</b>`)
 		proxy.down.Store(false)
 		browse(t, page, form, 200, "Declined (1)")
+
+		// The application is settled meanwhile, so the page has no form any more.
+		other := c.apply("Oakwood")
+		page, form = fillIn(t, link, other, "declined", "first line\nsecond line")
+		c.setStatus(other, registry.OrgActive, "")
+		browse(t, page, form, 409, shown)
 	})
 }
 

@@ -116,10 +116,27 @@ func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
 	return show(w, http.StatusOK, "ended", cmp.Or(r.Name, "Organisation"), map[string]any{"Row": r, "Why": why.Error()})
 }
 
+// buttonLabels names each verdict as the application's page does.
+var buttonLabels = map[accreditation.Verdict]string{
+	accreditation.Approved:    "Approve",
+	accreditation.PapersAsked: "Request documents",
+	accreditation.Declined:    "Decline",
+	"":                        "Withdraw decision",
+}
+
 // showUnsaved shows a form that could not be handled, so that the clerk can send it again.
-func showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
+func (d *Desk) showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
+	id := r.FormValue("id")
+	content := map[string]any{"ID": id, "Form": r.PostForm, "Why": why.Error()}
+	if l := d.cache.latest(); l != nil {
+		content["Name"] = lastEntry(l, registry.ID(id), nil).Name
+	}
+	if r.PostForm.Has("verdict") {
+		content["Decision"] = buttonLabels[accreditation.Verdict(r.PostForm.Get("verdict"))]
+	}
+
 	status, title := describe(why)
-	return show(w, status, "unsaved", title, map[string]any{"ID": r.FormValue("id"), "Form": r.PostForm, "Why": why.Error()})
+	return show(w, status, "unsaved", title, content)
 }
 
 // decide saves a decision, or only checks the domain again. Any page that it shows has the typed note.
@@ -131,7 +148,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	onlyCheck := r.PostForm.Has("check")
 	v, err := d.read(r.Context(), r.FormValue("id"), onlyCheck)
 	if err != nil {
-		return showUnsaved(w, r, err)
+		return d.showUnsaved(w, r, err)
 	}
 
 	verdict := accreditation.Verdict(r.FormValue("verdict"))
@@ -160,7 +177,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	n.Note = text
 	n.Contact = v.Check.Contact
 	if err := d.notes.add(v.ID, n, len(v.Notes)); err != nil {
-		return showUnsaved(w, r, err)
+		return d.showUnsaved(w, r, err)
 	}
 	return showSaved(w, v.ID)
 }

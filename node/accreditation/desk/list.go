@@ -2,9 +2,9 @@ package desk
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -75,6 +75,22 @@ func (d *Desk) rows(l *listing) ([]*row, error) {
 }
 
 const rowsPerPage = 50
+
+// position sorts as the rows of a list do: the open ones first, and each part as accreditation.OldestFirst.
+func (r *row) position() string {
+	return fmt.Sprintf("%t-%020d-%s", r.settled(), r.Since.Millis(), r.ID)
+}
+
+// pageOf returns the rows from a position on, and the position of the next page, or "". A row's number would not do, because
+// a colleague's decisions take rows out of the list meanwhile.
+func pageOf(rows []*row, from string) (page []*row, next string) {
+	start, _ := slices.BinarySearchFunc(rows, from, func(r *row, from string) int { return strings.Compare(r.position(), from) })
+	page = rows[start:]
+	if len(page) <= rowsPerPage {
+		return page, ""
+	}
+	return page[:rowsPerPage], page[rowsPerPage].position()
+}
 
 type tab struct {
 	Verdict accreditation.Verdict
@@ -153,13 +169,11 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	from, _ := strconv.Atoi(q.Get("from"))
-	from = min(max(from, 0), len(rows))
-	to := min(from+rowsPerPage, len(rows))
-	l.addLookAlikes(rows[from:to]...)
+	page, next := pageOf(rows, q.Get("from"))
+	l.addLookAlikes(page...)
 
 	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "ToSign": toSign, "Saved": saved,
-		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows),
+		"Rows": page, "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": next,
 		"Alarms": alarms, "List": d.cache.status(l)})
 }
 
