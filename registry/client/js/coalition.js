@@ -2,6 +2,7 @@
 // their peers (see compare.js). No request has a parameter, a cookie or a referrer.
 import { readQuestions, verifyTable } from './compare.js'
 import { Refusal } from './form.js'
+import { fetchHTTP1 } from './http1.js'
 import { Offer } from './offer.js'
 
 /** @import { Party } from './permission.js' */
@@ -33,7 +34,7 @@ function addressOf({ record }, path) {
 async function fetchFile(address, maxBytes) {
   const parts = []
   try {
-    const response = await fetch(address, {
+    const response = await fetchHTTP1(address, {
       redirect: 'error',
       credentials: 'omit',
       referrerPolicy: 'no-referrer',

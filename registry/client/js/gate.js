@@ -1,6 +1,7 @@
 // The HTTP client for a gate, the server that guards a provider's vaults (see its openapi.yaml).
 import { hasGateHeaders, isFromGate, parseObject, proxyRefusal, parseRefusal } from './answer.js'
 import { day, isPath, matches, quote, randomText, Refusal } from './form.js'
+import { fetchHTTP1 } from './http1.js'
 import { signText } from './jws.js'
 import { markUnknown, mayBeStored } from './outcome.js'
 
@@ -53,8 +54,7 @@ export class Gate {
     this.#noun = noun
     this.provider = provider
     this.issuer = issuer
-    const fetch = globalThis.fetch.bind(globalThis)
-    this.#options = { now: () => Date.now() / 1000, fetch, patience: 30_000, retryFor: 0, ...options }
+    this.#options = { now: () => Date.now() / 1000, fetch: fetchHTTP1, patience: 30_000, retryFor: 0, ...options }
   }
 
   /**

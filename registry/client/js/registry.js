@@ -1,5 +1,6 @@
 // The HTTP interface of a registry (openapi.yaml).
 import { verifyHistory } from './history.js'
+import { fetchHTTP1 } from './http1.js'
 import { signText, unsent } from './jws.js'
 import { markUnknown, mayBeStored } from './outcome.js'
 import { readDisclosure, subjectOf } from './strands.js'
@@ -69,7 +70,7 @@ export class Registry {
     const url = new URL(this.#base + path)
     for (const [name, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.set(name, value)
-    const response = await fetch(url, { redirect: this.#redirect, ...init, signal, headers: { accept, ...init.headers } })
+    const response = await fetchHTTP1(url, { redirect: this.#redirect, ...init, signal, headers: { accept, ...init.headers } })
     const type = (response.headers.get('content-type') ?? '').split(';')[0].trim().toLowerCase()
     const expected = (response.ok && type === accept) || type === 'application/did-resolution'
     if (expected && !member) return response

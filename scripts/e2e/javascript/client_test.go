@@ -27,6 +27,7 @@ func TestJavaScript(t *testing.T) {
 	tests := map[string][]string{
 		client + "acceptance.mjs":            nil,
 		client + "batch.mjs":                 nil,
+		client + "dead-connection.mjs":       nil,
 		client + "company.mjs":               nil,
 		client + "company-calls.mjs":         nil,
 		client + "company-connections.mjs":   nil,
