@@ -28,8 +28,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 
 		// Commands can use each entry of f.vars as $NAME. $recipient ends up as the public key of $identity, the second key.
 		for _, name := range []string{"wrongIdentity", "identity"} {
-			//lint:ignore SA1019 X25519 keys are supported
-			identity, err := age.GenerateX25519Identity()
+			identity, err := age.GenerateHybridIdentity() // the other tests have classic keys
 			f.check(err)
 			f.vars[name] = f.alice.writeFile(name, identity.String())
 			f.vars["recipient"] = identity.Recipient().String()

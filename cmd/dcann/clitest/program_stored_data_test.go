@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/root"
 	"github.com/dcann/dcann/internal/backups"
@@ -126,6 +128,13 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	// A pipeline gets its backup, because its last command would otherwise store an empty one without an error.
 	piped := backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
 	c.runLine("backup show %s", c.writeFile("piped.backup", piped.stdout))
+
+	// A classic and a post-quantum key cannot encrypt one file.
+	mixed := newRecipient(t) + ", " + rogue.Must(age.GenerateHybridIdentity()).Recipient().String()
+	mixedConfig := s.config + ".mixed"
+	writeText(t, mixedConfig, textOf(s.config)+"\nbackup-recipients: ["+mixed+"]\n")
+	c.resultOf("config check %s", mixedConfig).expect(program.ExitUsage, "-pq=false")
+	backUp("--min-free 0 --recipient "+strings.ReplaceAll(mixed, ",", " --recipient")).expect(program.ExitUsage, "-pq=false")
 
 	s.addSetting("backup-recipients: none")
 	backUp("--min-free 0").expect(program.ExitOK)

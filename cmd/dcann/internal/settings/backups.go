@@ -146,6 +146,9 @@ func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
 		}
 		all = append(all, recipients...)
 	}
+	if err := backups.CheckRecipients(all); err != nil {
+		return nil, fmt.Errorf("backup-recipients: %w", err)
+	}
 	return all, nil
 }
 

@@ -253,7 +253,10 @@ func (o *initOptions) makeBackupKey(ctx context.Context) (recipient string, _ er
 	}
 	identities, err := age.ParseIdentities(bytes.NewReader(text))
 	if err == nil {
-		if key, ok := identities[0].(*age.X25519Identity); ok {
+		switch key := identities[0].(type) {
+		case *age.X25519Identity:
+			return key.Recipient().String(), nil
+		case *age.HybridIdentity:
 			return key.Recipient().String(), nil
 		}
 	}

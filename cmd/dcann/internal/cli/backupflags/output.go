@@ -167,5 +167,5 @@ func (o *Output) readRecipients(where settings.BackupSettings) ([]age.Recipient,
 		}
 		all = append(all, recipients...)
 	}
-	return all, nil
+	return all, backups.CheckRecipients(all)
 }
