@@ -21,6 +21,9 @@ const (
 	Serves  = "runs until it is stopped"
 )
 
+// Reloads is the annotation of a server, which SIGHUP does not end.
+const Reloads = "reloads"
+
 // YesAlso is the annotation of a command whose --yes does more than answer prompts. It ends the flag's help.
 const YesAlso = "yes"
 

@@ -16,7 +16,8 @@ func Main(packaged string) {
 	keepFilesPrivate()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// After the first signal the default action is back, so a second signal ends a shutdown that hangs.
-	context.AfterFunc(ctx, stop)
+	// A later signal has its default action, and so ends a shutdown that hangs. One stop can arrive twice, as when timeout or a
+	// start script passes on a signal that its whole process group has got.
+	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
 	os.Exit(Run(ctx, time.Now, os.Args[1:], os.Stdin, os.Stdout, os.Stderr, os.Environ()))
 }

@@ -90,7 +90,7 @@ func (s *Settings) SettingsHelp() string {
 	}
 	return "\n\nFlags override environment variables (" + variables + "), which override\n" +
 		"the --config file. SIGHUP reloads the certificate. SIGTERM or SIGINT shuts the server down\n" +
-		"gracefully; a second signal stops it immediately."
+		"gracefully; a second signal, at least a second later, stops it immediately."
 }
 
 // Serve completes the settings, and runs the server until ctx ends.

@@ -16,6 +16,7 @@ func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Comma
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
+	c.Annotations[cli.Reloads] = "true"
 	if c.Args == nil {
 		c.Args = noArguments
 	}

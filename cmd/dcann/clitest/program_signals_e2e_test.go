@@ -1,0 +1,64 @@
+//go:build e2e
+
+package clitest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+// timeout passes a signal on to its child, and sends it to its process group too.
+func TestStopThatArrivesTwiceStillDrains(t *testing.T) {
+	t.Parallel()
+	node := startNode(t, t.TempDir(), "--shutdown-delay", "2s")
+	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
+
+	node.Signal(syscall.SIGTERM)
+	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^503", 0) })
+	if code := node.stop(syscall.SIGTERM); code != 0 {
+		t.Errorf("the exit code is %d, want 0", code)
+	}
+}
+
+func TestLaterSignalEndsShutdown(t *testing.T) {
+	t.Parallel()
+	node := startNode(t, t.TempDir(), "--shutdown-delay", "1m")
+	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
+
+	testkit.Eventually(t, "the node has ended", func() bool {
+		node.Signal(syscall.SIGTERM)
+		return checkResponse(node.client.Base()+"/healthz", "^200", 0) != nil
+	})
+	if code := node.stop(syscall.SIGTERM); code != -1 {
+		t.Errorf("the exit code is %d, want an end by the signal", code)
+	}
+}
+
+// Each command reads a named pipe, so the signal comes while it reads its first file.
+func TestEarlyHangupEndsAllCommandsButServers(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]int{"serve --config": 2, "resolver --config": 2, "gate --config": 2, "key show": -1} {
+		pipe := filepath.Join(t.TempDir(), "pipe")
+		rogue.Must(0, syscall.Mkfifo(pipe, 0o600))
+		p := proc.Start(t, exec.Command("dcann", append(strings.Fields(line), pipe)...))
+
+		w := rogue.Must(os.OpenFile(pipe, os.O_WRONLY, 0))
+		p.Signal(syscall.SIGHUP)
+		if want != -1 {
+			_, _ = w.WriteString("no-such-setting: 1\n") // fails if the signal has ended the server
+			w.Close()
+		}
+		if got := p.Stop(syscall.Signal(0)); got != want {
+			t.Errorf("dcann %s: the exit code is %d, want %d: %s", line, got, want, p.Log())
+		}
+		w.Close()
+	}
+}
