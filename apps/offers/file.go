@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/outfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -69,9 +70,9 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	defer unlock()
 
 	f := &File{Path: path}
-	write := input.Rewrite
+	write := outfile.Rewrite
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		write = func(path, text string) error { return durable.Replace(path, []byte(text), 0o644) }
+		write = func(path string, text []byte) error { return durable.Replace(path, text, 0o644) }
 	} else if f, err = ReadFile(path); err != nil {
 		return nil, err
 	}
@@ -84,7 +85,7 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	for _, l := range f.lines {
 		text.WriteString(l.text + "\n")
 	}
-	return f, write(path, text.String())
+	return f, write(path, []byte(text.String()))
 }
 
 // Lines returns the offers with the numbers of their lines.

@@ -35,6 +35,7 @@ func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
 	_, unread := io.Copy(d, content)
 	var unsynced error
 	if existing == Replace {
+		d.inheritAccess(f.Stat)
 		unsynced = file.Sync()
 	}
 

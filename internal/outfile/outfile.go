@@ -5,6 +5,7 @@
 package outfile
 
 import (
+	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ type Existing int
 // The choices for an existing file.
 const (
 	Refuse   Existing = iota // it stays, and Commit fails with fs.ErrExist
-	Replace                  // it is lost
+	Replace                  // it is lost, and the new file takes its owner and mode
 	Keep                     // it keeps its name, and the new file gets Verdict.Time in its own
 	SetAside                 // it gets Verdict.Time in its name
 )
@@ -81,6 +82,7 @@ func (d *Draft) Discard() {
 
 // Commit syncs, closes and checks the draft, and gives it its name. With Keep or SetAside, it returns the name with the time.
 func (d *Draft) Commit(check Check) (dated string, _ error) {
+	d.inheritAccess(os.Stat)
 	unsynced := d.file.Sync()
 	verdict, err := d.finish(check, unsynced)
 	if err != nil {
@@ -118,6 +120,21 @@ func Save(target string, content io.Reader, existing Existing) error {
 	_, err = io.Copy(d, content)
 	_, err = d.Commit(Streamed(err, existing))
 	return err
+}
+
+// Rewrite replaces the content of an existing regular file, also through a symbolic link.
+func Rewrite(path string, content []byte) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() {
+		return errors.New(path + " is not a regular file")
+	}
+	if path, err = filepath.EvalSymlinks(path); err != nil {
+		return err
+	}
+	return Save(path, bytes.NewReader(content), Replace)
 }
 
 // RenameToNew fails with fs.ErrExist if the name is taken. A hard link makes that atomic, where the file system has them.

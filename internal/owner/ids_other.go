@@ -9,4 +9,6 @@ import (
 
 const noFollow = 0
 
+func isWritable(string) bool { return true }
+
 func idsOf(fs.FileInfo) ids { return ids{uid: os.Geteuid()} }

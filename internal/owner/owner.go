@@ -58,6 +58,31 @@ func Copy(path string, from fs.FileInfo) error {
 	return os.Lchown(path, want.uid, want.gid)
 }
 
+// Inherit is Copy for an open file, as far as this user may. It reports whether the file has the group of from.
+func Inherit(file *os.File, from fs.FileInfo) bool {
+	want := idsOf(from)
+	if file.Chown(want.uid, want.gid) != nil {
+		_ = file.Chown(-1, want.gid) // a member of the group may
+	}
+	info, err := file.Stat()
+	return err == nil && idsOf(info).gid == want.gid
+}
+
+// CanUse reports whether dir exists for this user, or this user could create it.
+func CanUse(dir string) bool {
+	for path := dir; ; path = filepath.Dir(path) {
+		_, err := os.Stat(path)
+		switch {
+		case err == nil:
+			return path == dir || isWritable(path)
+		case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.ENOTDIR):
+			return false
+		case !errors.Is(err, fs.ErrNotExist), path == filepath.Dir(path):
+			return true // the first use reports the fault
+		}
+	}
+}
+
 // Borrow begins root's work in the directory of a lock file that it holds, and whose time is that of the locking. The
 // lock is root's until giveBack has given all new files to the directory's owner. So after a crash, the service stops at
 // the lock, and not at some other file later. Borrow does nothing unless this process is root.

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -20,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/outfile"
+	"github.com/dcann/dcann/internal/owner"
 )
 
 // Output is the file with the results for the rows of a table. It appears only when it is whole. Until then the
@@ -61,16 +63,18 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 
-	lock := flock.New(path+lockSuffix(), flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	lock := flock.New(path+lockSuffix(), flock.SetFlag(owner.LockFlags))
 	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
 
 	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
 	var err error
-	if o.file, err = os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return nil, errors.Join(err, o.unlock())
+	if o.file, err = os.OpenFile(path+".partial", owner.LockFlags, 0o600); err != nil {
+		return nil, errors.Join(owner.Explain(path+".partial", err), o.unlock())
 	}
+	owner.Give(o.file.Name()) // so that a job still runs after root has tried it in the job's directory
+
 	if err := o.resume(task, next); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())
 	}
@@ -191,6 +195,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	if err != nil {
 		return err
 	}
+	defer owner.Give(o.path + ".resume")
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
@@ -198,7 +203,11 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 func (o *Output) Close(whole bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if whole {
-		if _, err := outfile.Adopt(o.file, o.path).Commit(outfile.Streamed(nil, outfile.Replace)); err != nil || o.Rows == 0 {
+		_, err := outfile.Adopt(o.file, o.path).Commit(outfile.Streamed(nil, outfile.Replace))
+		if errors.Is(err, syscall.EBUSY) {
+			err = o.copyInPlace()
+		}
+		if err != nil || o.Rows == 0 {
 			return err
 		}
 		return hostfs.Remove(o.path + ".resume")
@@ -207,4 +216,24 @@ func (o *Output) Close(whole bool) (err error) {
 		return err
 	}
 	return hostfs.Remove(o.file.Name())
+}
+
+// copyInPlace delivers the results to a path that no rename can replace: a single file that is mounted into a container.
+// If that fails, the results stay for the next run.
+func (o *Output) copyInPlace() error {
+	results, err := os.Open(o.file.Name())
+	if err != nil {
+		return err
+	}
+	defer results.Close()
+
+	target, err := os.OpenFile(o.path, os.O_WRONLY|os.O_TRUNC, 0)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(target, results)
+	if err := errors.Join(err, target.Sync(), target.Close()); err != nil {
+		return err
+	}
+	return hostfs.Remove(results.Name())
 }

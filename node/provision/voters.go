@@ -102,10 +102,7 @@ func ReplaceSettings(path string, text []byte) error {
 	}
 
 	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
-		if err := os.Chmod(written, old.Mode().Perm()); err != nil {
-			return outfile.Verdict{}, err
-		}
-		return outfile.Verdict{Existing: outfile.Replace}, owner.Copy(written, old)
+		return outfile.Verdict{Existing: outfile.Replace}, owner.Copy(written, old) // fails unless the draft has the owner
 	})
 	return err
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/outfile"
+	"github.com/dcann/dcann/internal/owner"
 )
 
 // Target is the kind of an output path. It decides what may be replaced there, and what - means. A command declares its
@@ -92,6 +94,9 @@ func (t Target) Check(path string) error {
 
 	start, err := readStart(path)
 	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w, so it may not be an earlier %s: it belongs to %s. Change its owner, or delete it",
+			err, t, owner.Name(owner.Of(info)))
 	case err != nil:
 		return err
 	case t != Edited && t.recognises(start):
@@ -212,6 +217,8 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 		return durable.Create(path, content, mode)
 	case t == Sample && absent == nil && !info.Mode().IsRegular(): // such as /dev/stdout
 		return os.WriteFile(path, content, mode)
+	case absent == nil && info.Mode().IsRegular():
+		return outfile.Rewrite(path, content)
 	}
 	return durable.Replace(path, content, mode)
 }

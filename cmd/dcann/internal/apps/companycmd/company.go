@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/outfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -104,7 +104,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	replaced := func(_, successor *grant.Grant) {
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.session.Say("the grant was replaced by %s at the vault %s", successor.Name, successor.Aud)
-		if err := input.Rewrite(file, text); err != nil {
+		if err := outfile.Rewrite(file, []byte(text)); err != nil {
 			a.session.Say("WARNING: the grant file could not be updated: %v. Save this replacement grant yourself, "+
 				"since the old vault may close: %s",
 				err, successor.Text())

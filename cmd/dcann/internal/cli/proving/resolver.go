@@ -152,6 +152,8 @@ func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duratio
 	return p.outcome(r, err, !late.Load())
 }
 
+var cacheUnusable = errtag.New("Check that directory's owner and free space, or name another directory with --wallet.")
+
 // outcome words the error of a lookup for the user. current says that the result includes every acknowledged write.
 func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
@@ -179,7 +181,7 @@ func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver
 		e.Kind = resolver.Stale
 		e.Detail += "; but the registry is late in publishing, so try again"
 	case e.Kind == resolver.CacheFailed:
-		return nil, registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir)
+		return nil, cacheUnusable.Of(registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir))
 	}
 	return nil, e.Refusal()
 }

@@ -1,0 +1,62 @@
+package outfile
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/owner"
+)
+
+// replacers are the ways to replace the file "target" in a directory.
+var replacers = map[string]func(dir string) error{
+	"Save":    func(dir string) error { return Save(filepath.Join(dir, "target"), strings.NewReader("new"), Replace) },
+	"Rewrite": func(dir string) error { return Rewrite(filepath.Join(dir, "target"), []byte("new")) },
+	"Folder.Save": func(dir string) error {
+		root, err := os.OpenRoot(dir)
+		if err != nil {
+			return err
+		}
+		defer root.Close()
+		return (&Folder{Root: root}).Save("target", strings.NewReader("new"), Replace)
+	},
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Only root can give the old file to another user, so other users test the mode alone.
+func TestReplacedFileKeepsOwnerAndMode(t *testing.T) {
+	const stranger = 4711
+	for name, replace := range replacers {
+		for _, dirMode := range []fs.FileMode{0o755, 0o777 | fs.ModeSticky} {
+			dir := t.TempDir()
+			target := filepath.Join(dir, "target")
+			must(t, os.Chmod(dir, dirMode))
+			must(t, os.WriteFile(target, []byte("old"), 0o600))
+			must(t, os.Chmod(target, 0o640))
+
+			wantOwner, wantMode := os.Geteuid(), fs.FileMode(0o640)
+			if os.Chown(target, stranger, stranger) == nil {
+				wantOwner = stranger
+			}
+			if wantOwner != os.Geteuid() && dirMode&fs.ModeSticky != 0 { // anybody may have planted it
+				wantOwner, wantMode = os.Geteuid(), 0o600
+			}
+
+			must(t, replace(dir))
+			info, err := os.Stat(target)
+			must(t, err)
+			if owner.Of(info) != wantOwner || info.Mode() != wantMode {
+				t.Errorf("%s in a directory of mode %s: got the owner %d and the mode %s, want %d and %s",
+					name, dirMode, owner.Of(info), info.Mode(), wantOwner, wantMode)
+			}
+		}
+	}
+}

@@ -1,0 +1,58 @@
+//go:build e2e
+
+package table
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+func TestOutputReachesMountedFile(t *testing.T) {
+	testkit.NeedRoot(t)
+	outside, inside := filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "out")
+	must(0, os.WriteFile(outside, []byte("earlier results\n"), 0o600))
+	must(0, os.WriteFile(inside, nil, 0o600))
+	must(0, syscall.Mount(outside, inside, "", syscall.MS_BIND, ""))
+	t.Cleanup(func() { must(0, syscall.Unmount(inside, 0)) })
+
+	next := rowsOf("a")
+	o := must(Create(inside, "task", time.Now(), next))
+	fmt.Fprint(o, "A\n")
+	must(0, o.Save([]Row{must(next())}, nil, time.Now()))
+	must(0, o.Close(true))
+
+	if got := string(must(os.ReadFile(outside))); got != "A\n" {
+		t.Errorf("the mounted file has %q, want the results", got)
+	}
+	if left := must(filepath.Glob(inside + ".*")); left != nil {
+		t.Errorf("the run has left %q", left)
+	}
+}
+
+func TestRootLeavesItsOutputToOwnerOfDirectory(t *testing.T) {
+	testkit.NeedRoot(t)
+	const job = 4711
+	dir := t.TempDir()
+	must(0, os.Chown(dir, job, job))
+
+	for _, whole := range []bool{false, true} {
+		next := rowsOf("a", "b")
+		o := must(Create(filepath.Join(dir, "out"), "task", time.Now(), next))
+		fmt.Fprint(o, "A\n")
+		must(0, o.Save([]Row{must(next())}, nil, time.Now()))
+		must(0, o.Close(whole))
+
+		for _, file := range must(os.ReadDir(dir)) {
+			if got := owner.Of(must(file.Info())); got != job {
+				t.Errorf("%s belongs to %d, want %d", file.Name(), got, job)
+			}
+		}
+	}
+}
