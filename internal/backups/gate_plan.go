@@ -29,7 +29,11 @@ type GateOptions struct {
 	Replay   []string    // the paths of live journals, or the locations of pieces
 	Accepted time.Time   // a journal's copy counts as complete if it reaches this time
 
+	// Served has the timelines that the gates of the live journals have recorded as their own.
+	Served []string
+
 	Migrating bool // the backup is complete, and needs no stored journal
+	NoChanges bool // read only the named backup and Replay
 
 	// Where the customers' files are. The default is the gate's own disk.
 	HasUpstream, HasBucket, StoresUnknown bool
@@ -49,6 +53,7 @@ type GatePlan struct {
 	gate    GateOptions
 	sources Journals
 	plain   []JournalCopy // the named plain copies of lost journals, dated by their last change
+	folders []string      // of those copies
 	opened  []io.Closer
 }
 
@@ -61,10 +66,10 @@ func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, er
 			return p, err
 		}
 	}
+	p.findPlainCopies()
 	if err := p.chooseBackup(ctx); err != nil {
 		return p, err
 	}
-	p.checkPlainCopies(ctx)
 
 	if !ch.PlanOnly {
 		if err := p.sources.Verify(ctx, ch.Input); err != nil {
@@ -137,28 +142,50 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 		return err
 	}
 
+	served := func(t Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
+	if slices.ContainsFunc(plan.Earlier, served) && !served(plan.Timeline) {
+		return Ambiguous("the latest timeline is not the one that this gate has served, so it may be a drill's",
+			append(plan.Earlier, plan.Timeline))
+	}
+
 	b := p.bestBackup(plan.Backups)
 	ch.Backup = b.Path()
 	p.Outline = plan.Outline(ch.Env, b, time.Time{})
-	if b.Timeline != "" { // otherwise a directory of its own is how the operator leaves out a drill's journal
-		plan.Catalog = p.withBackupDir(ctx, plan.Catalog)
-	}
+	plan.Catalog = p.withFurtherPieces(ctx, plan.Catalog)
 	return ch.addJournals(plan, b, &p.sources)
 }
 
-// withBackupDir adds the journals in the gate's backup-dir to c, and the backups that date their timelines. Without them, a backup
+// withFurtherPieces adds the journals in the gate's backup-dir and beside each plain copy to c. Without them, a backup
 // that was copied elsewhere would undo later erasures.
-func (p *GatePlan) withBackupDir(ctx context.Context, c Catalog) Catalog {
-	more := p.choice.ListBackupDir(ctx, c)
-	if len(more.pieces) == 0 {
+func (p *GatePlan) withFurtherPieces(ctx context.Context, c Catalog) Catalog {
+	ch := p.choice
+	if more := ch.ListBackupDir(ctx, c); len(more.pieces) > 0 {
+		ch.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
+			"name one backup and add --no-changes", more)
+		c = c.with(more)
+	}
+
+	more, err := ch.List(ctx, p.folders...)
+	if err != nil {
+		ch.Say("WARNING: cannot look for later entries beside the plain copy: %v", err)
+	}
+	return c.with(more)
+}
+
+// with adds the pieces of another catalog that c lacks, and the backups that date their timelines.
+func (c Catalog) with(more Catalog) Catalog {
+	known := map[string]bool{}
+	for _, p := range c.pieces {
+		known[p.Path()] = true
+	}
+	added := filterPieces(more.pieces, func(p piece) bool { return !known[p.Path()] })
+	if len(added) == 0 {
 		return c
 	}
 
-	p.choice.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
-		"remove the setting backup-dir", more)
 	c.Backups = slices.Concat(c.Backups, more.Backups)
 	slices.SortStableFunc(c.Backups, func(a, b Backup) int { return a.Time.Compare(b.Time) })
-	c.pieces = slices.Concat(c.pieces, more.pieces)
+	c.pieces = slices.Concat(c.pieces, added)
 	slices.SortStableFunc(c.pieces, comparePieces)
 	return c
 }
@@ -186,11 +213,11 @@ func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
 			return Usagef("%w", err)
 		}
 	}
-	if p.gate.Migrating || !ch.Until.IsZero() {
+	if p.gate.Migrating || p.gate.NoChanges || !ch.Until.IsZero() {
 		return ch.takeNamedFile()
 	}
 	ch.Backup = ch.File
-	catalog := p.withBackupDir(ctx, p.listBeside(ctx))
+	catalog := p.withFurtherPieces(ctx, p.listBeside(ctx))
 
 	if dated := parseBackups([]File{{Name: path.Base(ch.File)}}); len(dated) > 0 && dated[0].Timeline != "" {
 		b := dated[0]
@@ -199,24 +226,7 @@ func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
 		}
 		return p.addJournalsBeside(catalog, b)
 	}
-
-	// The name does not say which timeline continues this backup.
-	timelines := slices.DeleteFunc(catalog.Of(SeriesOf("gate", p.gate.Provider)).withJournalTimelines(), func(t Timeline) bool {
-		pieces := filterPieces(catalog.pieces, func(p piece) bool { return p.Timeline == t.ID })
-		if ch.Timeline != "" {
-			return t.ID != ch.Timeline
-		}
-		return len(p.sources.lacking(pieces)) == 0
-	})
-	switch {
-	case len(timelines) > 1:
-		return Ambiguous("the journals of several timelines are stored beside the backup or in backup-dir", timelines)
-	case len(timelines) == 1:
-		p.sources.add(filterPieces(catalog.pieces, func(p piece) bool { return p.Timeline == timelines[0].ID }))
-	case ch.Timeline != "":
-		return Usagef("--timeline is %.30q, which no file beside the backup or in backup-dir has: dcann backup list shows them", ch.Timeline)
-	}
-	return nil
+	return ch.addOwnJournals(catalog.Of(SeriesOf("gate", p.gate.Provider)), p.gate.Served, &p.sources)
 }
 
 // addJournalsBeside adds the journals that a restore from the whole catalog would replay after b.
@@ -268,7 +278,7 @@ func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 		if err != nil {
 			return err
 		}
-		return p.sources.addNamed(catalog, location)
+		return p.sources.addNamed(catalog, location, !p.gate.NoChanges)
 	}
 
 	f, err := os.Open(location)
@@ -281,9 +291,8 @@ func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 	return nil
 }
 
-// checkPlainCopies handles plain copies that replace a lost journal. It adds the pieces stored beside each copy, because
-// they may have later entries.
-func (p *GatePlan) checkPlainCopies(ctx context.Context) {
+// findPlainCopies notes the plain copies that replace a lost journal. The pieces beside such a copy may have later entries.
+func (p *GatePlan) findPlainCopies() {
 	for _, f := range p.sources.Live {
 		id, err := JournalID(f) // the replay reports a file that is not a journal
 		if err != nil || p.hasOriginal(id) {
@@ -296,13 +305,7 @@ func (p *GatePlan) checkPlainCopies(ctx context.Context) {
 			copied.Time = info.ModTime().UTC().Truncate(time.Second)
 		}
 		p.plain = append(p.plain, copied)
-
-		catalog, err := p.choice.List(ctx, Parent(f.Name()))
-		if err != nil {
-			p.choice.Say("WARNING: cannot look for later entries beside that copy: %v", err)
-			continue
-		}
-		p.sources.addPiecesOf(p.choice.Env, catalog, id, p.Backup)
+		p.folders = append(p.folders, Parent(f.Name()))
 	}
 }
 

@@ -60,7 +60,7 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 // A plain copy of the journal pauses the grants, like any copy. Under rsync --ignore-existing it freezes, while new
 // pieces arrive beside it. Here the pieces have the entries 1 and 2.
 func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
-	const leftOut = "that copy lacks entries of the timeline"
+	const leftOut = "is left out"
 	for name, test := range map[string]struct {
 		plain                                             string // its entries
 		chosen, renamed, elsewhere, live, accepted, drill bool
@@ -74,7 +74,7 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 		"frozen, accepted":          {plain: "1", accepted: true, complete: "1 12"},
 		"with the live journal":     {plain: "1", live: true, complete: "1 12"},
 		"in another directory":      {plain: "1", elsewhere: true, pausing: "1", says: "is only a copy of a journal"},
-		"a renamed backup":          {plain: "1", renamed: true, pausing: "1", says: leftOut},
+		"a renamed backup":          {plain: "1", renamed: true, pausing: "1 12"},
 		"a drill has continued it":  {plain: "12", drill: true, pausing: "12", says: leftOut},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -85,6 +85,9 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 				f.copy(JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}, "123")
 			}
 
+			if test.renamed || test.drill {
+				f.choice.Timeline = firstGate.Timeline
+			}
 			switch {
 			case test.renamed:
 				f.choice.File = "latest.backup"
@@ -136,4 +139,110 @@ func TestLastOfQuickBackupsIsChosen(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The gate has copied the entries 1 and 2. The backup's name does not say which timeline continues it.
+func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
+	drill := JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
+	own := []string{firstGate.Timeline}
+	const refused = "refused"
+
+	for name, test := range map[string]struct {
+		live, timeline string
+		served         []string
+		others         []JournalOrigin // each has the entries 1, 2 and 9
+		noChanges      bool
+		want, says     string // the entries that are replayed
+	}{
+		"own journal":                       {live: "12", served: own, want: "12"},
+		"own journal, drill":                {live: "12", served: own, others: []JournalOrigin{laterGate}, want: refused},
+		"own journal, drill on its copy":    {live: "12", served: own, others: []JournalOrigin{drill}, want: refused},
+		"own journal, drill, chosen":        {live: "12", timeline: own[0], others: []JournalOrigin{drill}, want: "12", says: "left out"},
+		"own journal, drill, no changes":    {live: "12", others: []JournalOrigin{drill}, noChanges: true, want: "12"},
+		"own journal, second gate":          {live: "12", served: own, others: []JournalOrigin{secondGate}, want: "12 129"},
+		"journal without origin, same gate": {live: "12", want: "12"},
+		"journal without origin, any other": {live: "12", others: []JournalOrigin{secondGate}, want: refused},
+		"lost machine":                      {want: refused},
+		"lost machine, chosen":              {timeline: own[0], want: "12"},
+		"lost machine, drill, chosen":       {timeline: own[0], others: []JournalOrigin{laterGate}, want: "12", says: "left out"},
+		"lost machine, no changes":          {noChanges: true, want: ""},
+	} {
+		for _, where := range []string{"beside", "backup-dir"} {
+			t.Run(name+", "+where, func(t *testing.T) {
+				f := newJournalFixture(t)
+				f.copy(firstGate, "12")
+				for _, other := range test.others {
+					f.copy(other, "129")
+				}
+
+				f.choice.Timeline = test.timeline
+				f.choice.File = filepath.Join(f.output.Dir, "manual.backup")
+				if where == "backup-dir" {
+					f.choice.File = filepath.Join(t.TempDir(), "manual.backup")
+					f.choice.BackupDir = f.output.Dir
+				}
+				gate := GateOptions{Served: test.served, NoChanges: test.noChanges}
+				if test.live != "" {
+					gate.Replay = []string{f.journal(firstGate, test.live).Name()}
+				}
+
+				plan, err := f.choice.PlanGate(t.Context(), gate)
+				defer plan.Close()
+				if test.want == refused {
+					if err == nil || !strings.Contains(err.Error(), "--timeline") || !strings.Contains(err.Error(), "--no-changes") {
+						t.Errorf("got %v, want a refusal that names --timeline and --no-changes", err)
+					}
+					return
+				}
+
+				check(t, err)
+				complete, copies := plan.OpenJournals(t.Context())
+				if got := entriesOf(t, append(complete, copies...)); got != test.want {
+					t.Errorf("the restore replays %q, want %q", got, test.want)
+				}
+				f.expectWarning(test.says)
+			})
+		}
+	}
+}
+
+func TestNoChangesStopsAtTheNamedPiece(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	named := f.copy(firstGate, "12")
+	f.copy(firstGate, "123")
+
+	f.choice.File = filepath.Join(f.output.Dir, "gate-a-20260105T000100Z-aaaaaaaaaaaa.backup.age")
+	plan, err := f.plan(GateOptions{NoChanges: true, Replay: []string{named}})
+	check(t, err)
+	if _, copies := plan.OpenJournals(t.Context()); entriesOf(t, copies) != "12" {
+		t.Error("the restore does not replay exactly the entries up to the named piece")
+	}
+}
+
+// The gate was down during the drill, so their timelines do not overlap.
+func TestLaterTimelineDoesNotReplaceTheGatesOwn(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	f.backUp(laterGate, "9")
+
+	if _, err := f.plan(GateOptions{Served: []string{firstGate.Timeline}}); err == nil || !strings.Contains(err.Error(), "--timeline") {
+		t.Errorf("got %v, want a refusal that names --timeline", err)
+	}
+
+	// A restored gate has no backup at first.
+	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
+		_, err := f.plan(GateOptions{Served: []string{served}})
+		check(t, err)
+	}
+}
+
+// Earlier releases put no timeline into the name of a backup.
+func TestOldBackupElsewhereDoesNotDropTheJournal(t *testing.T) {
+	f := newJournalFixture(t)
+	f.copy(firstGate, "1")
+	f.choice.BackupDir = f.output.Dir
+	f.output.Dir = t.TempDir()
+	check(t, os.WriteFile(filepath.Join(f.output.Dir, "gate-a-20260101T000000Z.backup"), nil, 0o600))
+	f.expectRefusal("--no-changes")
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -290,5 +291,46 @@ func TestUnattendedGateRehearsalNeedsRecentJournal(t *testing.T) {
 		// The older backup has fewer files, so only the operator may choose it.
 		f.check(os.Truncate(f.mustRun("backup", "list", "--newest", dir), 200))
 		expectFailure("restores the backup before it")
+	})
+}
+
+// A drill has erased Alice, and copied its journal to production's backups. Production has revoked one of her grants.
+func TestGateRestoreOfUndatedBackupGuessesNoTimeline(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		c := f.onboardAlice("")
+		revoked := c.mustDepositGrant()
+		c.mustDepositGrant()
+		dir := t.TempDir()
+		backup := filepath.Join(dir, "manual.backup")
+		f.expectGate(program.ExitOK, "verified", "backup", "--to", backup)
+		c.mustRevoke(revoked)
+		f.backUpTo(dir, "-whole-", "--journal")
+		f.stop(os.Interrupt)
+		own := admin.ReadOrigin(f.file("revocations")).Timeline
+
+		drill := []string{"--data=" + f.file("drill"), "--revocations=" + f.file("drill-journal")}
+		f.expectGate(program.ExitOK, "restored", append([]string{"restore", "--no-changes", backup}, drill...)...)
+		f.start(drill...)
+		f.expectGate(program.ExitOK, "erased", "customer", "erase", "--yes", drill[0], string(f.alice))
+		f.backUpTo(dir, "-whole-", append(drill, "--journal")...)
+		f.stop(os.Interrupt)
+
+		restore := func(code int, text string, flags ...string) {
+			t.Helper()
+			f.expectGate(code, text, append([]string{"restore", "--data", t.TempDir(), backup}, flags...)...)
+		}
+		const onlyOwn = "later revocations replayed: 1; other acts: 0"
+		restore(program.ExitRefused, "this gate has served "+own)
+		restore(program.ExitOK, onlyOwn, "--timeline", own)
+		restore(program.ExitOK, onlyOwn, "--no-changes")
+		restore(program.ExitUsage, "leave out --timeline", "--no-changes", "--timeline", own)
+
+		// The machine is lost with its journal.
+		f.check(os.Remove(f.file("revocations")))
+		restore(program.ExitRefused, "--no-changes")
+		restore(program.ExitOK, onlyOwn, "--timeline", own)
+		restore(program.ExitOK, "later revocations replayed: 0; other acts: 0", "--no-changes")
 	})
 }

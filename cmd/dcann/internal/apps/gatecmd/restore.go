@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -31,11 +32,12 @@ import (
 // restoreOptions are the flags of dcann gate restore.
 type restoreOptions struct {
 	backupflags.Restore
-	settings *settings.Settings
-	role     *role
-	replay   []string
-	migrate  bool
-	accepted time.Time
+	settings  *settings.Settings
+	role      *role
+	replay    []string
+	migrate   bool
+	noChanges bool
+	accepted  time.Time
 
 	plan *backups.GatePlan
 }
@@ -51,7 +53,11 @@ the same --bucket.
 
 To recover later revocations, deletions and blocks, the restore replays every gate's journal to the
 end, even with --until. It reads this gate's journal (--revocations) and those given with --replay.
-For the others, it uses the copies in backup-dir, and in SOURCE or beside it.
+For the others, it uses the copies in backup-dir, and in SOURCE or beside it. If it cannot tell
+whether a copy is your gate's or a drill's, it refuses until you give --timeline or --no-changes.
+
+--no-changes reads only the named backup, this gate's journal, and the files given with --replay.
+Use it after a break-in. Revocations and erasures that only other copies have are then undone.
 
 A copy may miss recent revocations. So if a journal is missing or is only a copy, all grants are
 paused until their holders confirm them. To keep grants working instead, run --plan, and pass the
@@ -78,6 +84,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
 		"another gate's journal, or a copy from dcann backup list; can be repeated")
 	c.Flags().String(backups.AcceptFlag, "",
 		"keep grants working if the journal copies reach this `time`; later revocations are lost")
+	c.Flags().BoolVar(&o.noChanges, "no-changes", false, "restore the named backup without looking for copies of journals")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
 		"move to other stores without loss; the gate must have been read-only since before the backup")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -96,7 +103,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	data := o.settings.Service.Data
 	stores := &o.role.stores
 	o.plan, err = o.PlanGate(ctx, backups.GateOptions{Provider: providerIn(o.settings), Replay: o.replay, Accepted: o.accepted,
-		Migrating:   o.migrate,
+		Served: servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges,
 		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.Rehearsing && data == ""})
 	defer o.plan.Close()
 	if err != nil || o.PlanOnly {
@@ -142,6 +149,17 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	o.warn(a, done)
 	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
+}
+
+// servedTimelines returns the timelines that gates have recorded beside these journals.
+func servedTimelines(journals []string) (served []string) {
+	for _, path := range journals {
+		origin := admin.ReadOrigin(path)
+		if id, err := backups.ReadJournalID(path); err == nil && id == origin.Journal {
+			served = append(served, origin.Timeline)
+		}
+	}
+	return served
 }
 
 // testAlternative restores the plan's second backup below dir, if there is one, and removes that copy. It adds the backup's
@@ -190,6 +208,8 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	}
 
 	switch {
+	case o.noChanges && (o.File == "" || o.Timeline != "" || !o.Until.IsZero()):
+		return errtag.Usagef("--no-changes restores one backup alone: name that backup, and leave out --timeline and --until")
 	case o.migrate && o.File == "":
 		return errtag.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
 	case o.Rehearsing && o.migrate:
