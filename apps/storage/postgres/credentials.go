@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -47,6 +48,11 @@ func (c *credentials) explain(err error) error {
 	c.mu.Unlock()
 	if failed != nil {
 		return fmt.Errorf("%w (and %v)", err, failed)
+	}
+
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return fmt.Errorf("%w: use a host name that the server's certificate has, "+
+			"or sslmode=verify-ca with the file of its CA in sslrootcert", err)
 	}
 
 	const invalidPassword = "28P01"

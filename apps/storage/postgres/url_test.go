@@ -86,3 +86,18 @@ func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 		t.Errorf("got the error %v, want it to name the missing file %s", err, file)
 	}
 }
+
+// Without sslrootcert, pgx checks the host name even with sslmode=verify-ca.
+func TestHostNameErrorNamesTheRemedy(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "server.crt")
+	pemtest.WriteCertificate(t, file, file+".key", 1)
+	pair, err := tls.LoadX509KeyPair(file, file+".key")
+	must(t, err)
+	config, err := parse("host=elsewhere.example sslmode=verify-ca sslrootcert=")
+	must(t, err)
+
+	err = new(credentials).explain(config.ConnConfig.TLSConfig.VerifyPeerCertificate(pair.Certificate, nil))
+	if err == nil || !strings.Contains(err.Error(), "sslrootcert") {
+		t.Errorf("got the error %v, want it to name sslrootcert", err)
+	}
+}
